@@ -39,10 +39,12 @@
 //! in the function that encodes it.
 
 // `compose` has the macro. `source`, `borrowed` and `gap` have the values that its fields can have, and
-// `tagged` writes them as tagged fields.
+// `tagged` writes them as tagged fields. `defaults` lets the macro warn about fields that it leaves out.
 
 mod borrowed;
 mod compose;
+#[doc(hidden)]
+pub mod defaults;
 mod gap;
 mod source;
 mod tagged;

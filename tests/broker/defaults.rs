@@ -1,4 +1,17 @@
-//! Brokers treat fields that are left at their defaults as the documentation says.
+//! Brokers treat fields that are left at their defaults as the documentation and the warnings of `compose!` say.
+
+/// Returns a copy of a struct in which one field has its default.
+macro_rules! without {
+    ($right:ident, $field:ident) => {{
+        let mut wrong = $right;
+        wrong.$field = crate::defaults::default_of(&$right).$field;
+        wrong
+    }};
+}
+
+mod admin;
+mod consumers;
+mod newest;
 
 use super::topic::{Topic, Transaction, batch, check, connect_to_coordinator, patiently};
 use super::{brokers, connect};
@@ -26,6 +39,10 @@ use kafka_codec::session::io::Error;
 use kafka_codec::{ErrorCode, ErrorKind, Message, SessionFault, compose};
 use std::time::{Duration, Instant};
 
+fn default_of<T: Default>(_: &T) -> T {
+    T::default()
+}
+
 fn one_record() -> Vec<u8> {
     let record = Record { value: Some(b"value"), ..Default::default() };
     batch(BatchOptions::default(), Compression::None, &[record])
@@ -35,10 +52,14 @@ fn one_record() -> Vec<u8> {
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn api_versions_without_a_client_name_is_refused() {
     let mut kafka = connect(&brokers()[0]);
-    let response: ApiVersionsResponse<'_> =
-        kafka.call(&ApiVersionsRequest::default()).expect("is answered");
-    let refused = (ErrorCode::InvalidRequest.code(), 0);
-    assert_eq!((response.error_code, response.api_keys.len()), refused);
+    let right = ApiVersionsRequest::new("my-device", "1.0");
+    assert_eq!(kafka.call(&right).expect("is answered").error_code, 0);
+    for request in [without!(right, client_software_name), without!(right, client_software_version)]
+    {
+        let response: ApiVersionsResponse<'_> = kafka.call(&request).expect("is answered");
+        let refused = (ErrorCode::InvalidRequest.code(), 0);
+        assert_eq!((response.error_code, response.api_keys.len()), refused);
+    }
 }
 
 #[test]
@@ -79,8 +100,11 @@ fn produce_needs_the_name_or_the_id_of_a_topic() {
     if topic.leader.session().session().version(&ProduceRequest::SCHEMA).expect("is known") >= 13 {
         assert_eq!(topic.produce(None, 5_000, &one_record()), Ok(()));
     } else {
-        let request =
-            compose!(ProduceRequest { topic_data: [compose!(TopicProduceData { topic_id: id })] });
+        let request = compose!(ProduceRequest {
+            acks: 0,
+            timeout_ms: 0,
+            topic_data: [compose!(TopicProduceData { topic_id: id })]
+        });
         let Err(Error::Kafka(error)) = topic.leader.send(&request) else { panic!("is refused") };
         assert_eq!(error.kind, ErrorKind::Session(SessionFault::UnidentifiedTopic));
     }
@@ -122,11 +146,17 @@ fn list_offsets_asks_for_time_0_as_a_follower() {
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn changes_of_topics_need_counts_and_timeouts() {
     let mut kafka = connect(&brokers()[0]);
-    let topics = [CreatableTopic { name: "no-counts", ..Default::default() }];
-    let request = CreateTopicsRequest { topics: (&topics).into(), ..Default::default() };
-    let response: CreateTopicsResponse<'_> = kafka.call(&request).expect("is answered");
-    let code = response.topics.get(0).map(|topic| topic.error_code);
-    assert_eq!(code, Some(ErrorCode::InvalidReplicationFactor.code()));
+    let right = CreatableTopic::new("no-counts");
+    for (topic, error) in [
+        (without!(right, num_partitions), ErrorCode::InvalidPartitions),
+        (without!(right, replication_factor), ErrorCode::InvalidReplicationFactor),
+    ] {
+        let topics = [topic];
+        let request = CreateTopicsRequest { topics: (&topics).into(), ..Default::default() };
+        let response: CreateTopicsResponse<'_> = kafka.call(&request).expect("is answered");
+        let code = response.topics.get(0).map(|topic| topic.error_code);
+        assert_eq!(code, Some(error.code()));
+    }
 
     let name = Topic::create("no-timeouts", &[1], &[]).name;
     let timed_out = Some(ErrorCode::RequestTimedOut.code());
@@ -139,6 +169,7 @@ fn changes_of_topics_need_counts_and_timeouts() {
     let without_assignments = CreatePartitionsTopic { assignments: None, ..topic };
     for (topic, timeout_ms, code) in [
         (without_assignments, 0, timed_out),
+        (without!(without_assignments, count), 5_000, Some(ErrorCode::InvalidPartitions.code())),
         (topic, 5_000, Some(ErrorCode::InvalidReplicaAssignment.code())),
         (without_assignments, 5_000, Some(0)),
     ] {

@@ -88,3 +88,18 @@ fn the_update_skips_an_aborted_image_and_installs_the_next() {
     assert_eq!(printed, "marked for boot, next offset 3\n");
     assert!(std::fs::read(dfu).unwrap().starts_with(&image));
 }
+
+/// With an end beyond the transaction, the program would wait for it. With the first offset 0, its fetch would fail.
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn find_offset_begins_after_deleted_records_and_ends_before_an_open_transaction() {
+    let (name, broker) = ("ends", &brokers()[0]);
+    let topic = &mut Topic::create(name, &[1], &[]);
+    let record =
+        |value: &'static str| Record { value: Some(value.as_bytes()), ..Record::default() };
+    topic.append(&[record("deleted"), record("kept")]);
+    assert_eq!(topic.delete_records(1, 5_000), Ok(()));
+    let transaction = Transaction::begin("ends", topic, &[record("open"); 3]);
+    assert_eq!(guide(&[broker, name]), "kept\n".repeat(2));
+    transaction.end(topic, false);
+}

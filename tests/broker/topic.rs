@@ -7,6 +7,9 @@ use kafka_codec::api::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest,
     CreateTopicsResponse,
 };
+use kafka_codec::api::delete_records::{
+    DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic,
+};
 use kafka_codec::api::end_txn::{EndTxnRequest, EndTxnResponse};
 use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic};
 use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
@@ -21,7 +24,7 @@ use kafka_codec::record::{
     Batch, BatchBuilder, BatchHeader, BatchOptions, Batches, Compression, Record, RecordBatch,
 };
 use kafka_codec::schema::Versions;
-use kafka_codec::{ApiKey, ErrorCode, Records, Uuid};
+use kafka_codec::{ApiKey, ErrorCode, Records, Uuid, compose};
 use std::time::Duration;
 
 /// Repeats `step` until it succeeds or fails with a permanent error.
@@ -149,6 +152,18 @@ impl Topic {
         let topic = response.responses.get(0).expect("is there");
         let partition = topic.partition_responses.get(0).expect("is there");
         check(partition.error_code).map_err(ErrorCode::from_code)
+    }
+
+    /// Deletes the records before `offset`.
+    pub(super) fn delete_records(&mut self, offset: i64, timeout_ms: i32) -> Result<(), ErrorCode> {
+        let partitions = [compose!(DeleteRecordsPartition { offset })];
+        let topics = [compose!(DeleteRecordsTopic { name: self.name.as_str(), partitions })];
+        let response = self
+            .leader
+            .call(&compose!(DeleteRecordsRequest { topics, timeout_ms }))
+            .expect("is answered");
+        let partition = response.topics.get(0).and_then(|topic| topic.partitions.get(0));
+        check(partition.expect("is there").error_code).map_err(ErrorCode::from_code)
     }
 
     /// Returns the offset of the first record.

@@ -2,6 +2,7 @@
 
 mod borrowed;
 mod compose;
+mod defaults;
 mod mistakes;
 mod parts;
 mod stack;

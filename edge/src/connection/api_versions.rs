@@ -25,7 +25,12 @@ pub(super) fn before_negotiation() -> ApiVersions {
 
 impl ApiVersionsRequest {
     pub(super) fn write(cx: &Context<'_>, out: &mut RequestWriter<'_>) -> Self {
-        out.write(cx, &API_VERSIONS, compose!(api_versions::ApiVersionsRequest {}));
+        // Version 0 lacks both fields.
+        let request = compose!(api_versions::ApiVersionsRequest {
+            client_software_name: "",
+            client_software_version: ""
+        });
+        out.write(cx, &API_VERSIONS, request);
         Self::default()
     }
 

@@ -178,6 +178,9 @@ impl Member<'_> {
             group_id: StrBytes(cx.strings.get(self.group_id)),
             generation_id: self.epoch,
             member_id: StrBytes(self.id.get(cx)),
+            // These versions lack both fields.
+            protocol_type: None,
+            protocol_name: None,
             assignments,
         });
         out.write(cx, &SYNC, request);

@@ -127,7 +127,8 @@ fn a_pinned_produce_request_with_acks_0_is_not_in_flight() {
     let mut kafka = Server::new([]).connect();
     for acks in [0, 1] {
         let pinned = Pinned::<ProduceRequest<'_>, 9>::NEWEST;
-        let sent = kafka.send_pinned(pinned, compose!(ProduceRequest { acks })).unwrap();
+        let sent =
+            kafka.send_pinned(pinned, compose!(ProduceRequest { acks, timeout_ms: 0 })).unwrap();
         assert_eq!(
             (sent.is_answered, kafka.session().session().in_flight()),
             (acks == 1, acks as usize)

@@ -110,7 +110,7 @@ macro_rules! conversation {
             let partition = compose!(PartitionProduceData { records: Nullable(Some(batch)) });
             let topic =
                 compose!(TopicProduceData { name: name.as_str(), partition_data: [partition] });
-            let request = compose!(ProduceRequest { acks: 1, topic_data: [topic] });
+            let request = compose!(ProduceRequest { acks: 1, timeout_ms: 0, topic_data: [topic] });
             let mut upload =
                 kafka.upload(Pinned::<ProduceRequest<'_>, 8>::NEWEST, request).await.unwrap();
             upload.write_all(name.as_bytes()).await.unwrap();

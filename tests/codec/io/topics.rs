@@ -69,7 +69,11 @@ macro_rules! topics {
 #[test]
 fn each_api_gets_the_newest_version_that_identifies_all_topics() {
     check(13, |topics| {
-        compose!(ProduceRequest { acks: 1, topic_data: topics!(topics, TopicProduceData.name) })
+        compose!(ProduceRequest {
+            acks: 1,
+            timeout_ms: 0,
+            topic_data: topics!(topics, TopicProduceData.name)
+        })
     });
     check(13, |topics| {
         compose!(FetchRequest {

@@ -21,7 +21,7 @@ const FRAME_LEN: usize = 84;
 fn produce<'a>(acks: i16, len: usize) -> impl Source<ProduceRequest<'a>, WithGaps<Produce>> {
     let partition = compose!(PartitionProduceData { records: Nullable(Some(gap(len))) });
     let topic = compose!(TopicProduceData { name: "t", partition_data: [partition] });
-    compose!(ProduceRequest { acks, topic_data: [topic] })
+    compose!(ProduceRequest { acks, timeout_ms: 0, topic_data: [topic] })
 }
 
 fn connect(peer: Peer) -> Connection<'static, Peer> {
@@ -173,7 +173,7 @@ fn only_finish_completes_a_request() {
             let partition =
                 compose!(PartitionProduceData { records: Nullable(Some(gap(len.into()))) });
             let topic = compose!(TopicProduceData { partition_data: [partition] });
-            let request = compose!(ProduceRequest { topic_data: [topic] });
+            let request = compose!(ProduceRequest { acks: 0, timeout_ms: 0, topic_data: [topic] });
             let mut upload =
                 kafka.upload(Pinned::<ProduceRequest<'_>, 8>::NEWEST, request).unwrap();
             value.chunks(20).chain([&[][..]]).for_each(|chunk| upload.write_all(chunk).unwrap());
@@ -192,11 +192,19 @@ fn a_request_that_cannot_be_encoded_leaves_the_connection_open() {
     let mut kafka = connect(Peer::new());
     let partition = compose!(PartitionProduceData { records: Nullable(Some(gap(1))) });
     let two = compose!(TopicProduceData { partition_data: [partition.clone(), partition.clone()] });
-    let two = kind(kafka.upload(PRODUCE, compose!(ProduceRequest { topic_data: [two] })));
+    let two =
+        kind(kafka.upload(
+            PRODUCE,
+            compose!(ProduceRequest { acks: 0, timeout_ms: 0, topic_data: [two] }),
+        ));
     assert_eq!(two, ErrorKind::TooManyGaps { limit: 1 });
     let name = "x".repeat(64);
     let long = compose!(TopicProduceData { name: name.as_str(), partition_data: [partition] });
-    let long = kind(kafka.upload(PRODUCE, compose!(ProduceRequest { topic_data: [long] })));
+    let long =
+        kind(kafka.upload(
+            PRODUCE,
+            compose!(ProduceRequest { acks: 0, timeout_ms: 0, topic_data: [long] }),
+        ));
     assert_eq!(long, ErrorKind::BufferTooSmall { need: 97 });
     assert!(matches!(
         kind(kafka.upload(PRODUCE, produce(0, usize::MAX))),
@@ -237,7 +245,10 @@ fn an_upload_does_not_overtake_a_large_response() {
 #[test]
 fn requests_that_were_submitted_before_are_sent_first() {
     let mut kafka = connect(Peer { chunk: 5, ..Peer::new() });
-    kafka.session_mut().submit_pinned(PRODUCE, compose!(ProduceRequest { acks: 0 })).unwrap();
+    kafka
+        .session_mut()
+        .submit_pinned(PRODUCE, compose!(ProduceRequest { acks: 0, timeout_ms: 0 }))
+        .unwrap();
     let unsent = kafka.session().unsent().len();
     assert_eq!(upload(&mut kafka, 50), Ok(()));
     assert_eq!((kafka.io_mut().written, beat(&mut kafka)), (unsent + FRAME_LEN, Ok(())));

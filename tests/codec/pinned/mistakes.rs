@@ -12,6 +12,11 @@ type Request<'a> = Frame<'a, RequestHeader<'a>>;";
 
 /// Checks a function with this body, and returns the compiler's errors.
 fn errors_with(library: &Path, body: &str) -> Vec<Value> {
+    messages_with(library, body).into_iter().filter(|message| message["level"] == "error").collect()
+}
+
+/// Checks a function with this body, and returns the compiler's errors and warnings.
+pub(super) fn messages_with(library: &Path, body: &str) -> Vec<Value> {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("mistakes");
     let mut rustc = Command::new(std::env::var_os("RUSTC").unwrap_or("rustc".into()))
         .args(["-", "--edition=2024", "--crate-type=lib", "--emit=metadata", "--error-format=json"])
@@ -24,12 +29,11 @@ fn errors_with(library: &Path, body: &str) -> Vec<Value> {
     let signature = "pub fn f(kafka: &mut BufferedSession<'_>, request: Request<'_>, name: String)";
     write!(rustc.stdin.take().unwrap(), "{IMPORTS}\n{signature} {{\n{body}\n}}").unwrap();
     let printed = String::from_utf8(rustc.wait_with_output().unwrap().stderr).unwrap();
-    let messages = printed.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
-    messages.filter(|message| message["level"] == "error").collect()
+    printed.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
 /// Returns the newest build of the codec beside this program with which a correct program compiles.
-fn library() -> PathBuf {
+pub(super) fn library() -> PathBuf {
     let program = std::env::current_exe().unwrap();
     let mut libraries: Vec<_> = (program.parent().unwrap().read_dir().unwrap())
         .map(|entry| entry.unwrap().path())

@@ -16,7 +16,7 @@ macro_rules! produce {
     ($records:expr) => {{
         let partition = compose!(PartitionProduceData { records: Nullable(Some($records)) });
         let topic = compose!(TopicProduceData { name: "t", partition_data: [partition] });
-        compose!(ProduceRequest { acks: -1, topic_data: [topic] })
+        compose!(ProduceRequest { acks: -1, timeout_ms: 0, topic_data: [topic] })
     }};
 }
 
@@ -177,7 +177,7 @@ fn a_frame_above_2_gib_is_refused() {
     let partition = compose!(PartitionProduceData { records: Nullable(Some(gap(1_500_000_000))) });
     let topic =
         compose!(TopicProduceData { partition_data: from_iter(std::iter::repeat_n(partition, 3)) });
-    let request = compose!(ProduceRequest { topic_data: [topic] });
+    let request = compose!(ProduceRequest { acks: 0, timeout_ms: 0, topic_data: [topic] });
     assert!(is_too_long(Produce::NEWEST.request_parts(1, None, request, buffer)));
 
     let mut sum = ValueSum { len: u32::MAX - 1, crc: 0 };

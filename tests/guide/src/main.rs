@@ -1,15 +1,17 @@
 //! Runs the functions of `docs/codec.md` on partition 0 of a topic, for the tests with simulated and real brokers.
 //!
-//! It appends one record with `produce` and one with `upload`. Then it prints the committed values up to those, first from
-//! `fetch` and then from `download`.
+//! It appends one record with `produce` and one with `upload`. Then it prints the committed values between the two results
+//! of `find_offset`, first from `fetch` and then from `download`.
 
 #[allow(dead_code, unreachable_pub, reason = "the guide's code is written for a library")]
 mod guide {
     include!(concat!(env!("OUT_DIR"), "/guide.rs"));
 }
 
+use guide::find_offset::find_offset;
 use guide::{download::download, fetch::fetch, leader::leader, produce::produce, upload::upload};
 use kafka_codec::Connection;
+use kafka_codec::api::constants::ListOffsetsTimestamp;
 use kafka_codec::record::{PartitionReader, StreamedRecord};
 use kafka_codec::session::io::StdStream;
 use kafka_codec::session::sasl::{OauthBearer, Plain, Scram, Sha256, Sha512};
@@ -30,13 +32,13 @@ fn main() -> Result<(), Error> {
     let mut socket = open(&format!("{}:{}", leader.host, leader.port), login)?;
     let now = std::time::UNIX_EPOCH.elapsed()?.as_millis() as i64;
     produce(&mut socket, topic, b"reading", now)?;
-    let last = upload::<_, Error>(&mut socket, topic, now, |at, chunk| {
-        Ok((&b"picture"[at..]).read(chunk)?)
-    })?;
+    upload::<_, Error>(&mut socket, topic, now, |at, chunk| Ok((&b"picture"[at..]).read(chunk)?))?;
 
     kafka.restart(socket);
-    let mut reader = PartitionReader::new(0);
-    while reader.next_offset() <= last {
+    let first = find_offset(&mut kafka, topic, ListOffsetsTimestamp::EARLIEST)?;
+    let end = find_offset(&mut kafka, topic, ListOffsetsTimestamp::LATEST)?;
+    let mut reader = PartitionReader::new(first);
+    while reader.next_offset() < end {
         twice(|| {
             fetch(&mut kafka, topic, &mut reader, |record| {
                 match record {
@@ -47,8 +49,8 @@ fn main() -> Result<(), Error> {
             })
         })?;
     }
-    let (mut reader, mut flash) = (PartitionReader::new(0), Vec::new());
-    while reader.next_offset() <= last {
+    let (mut reader, mut flash) = (PartitionReader::new(first), Vec::new());
+    while reader.next_offset() < end {
         let verified = twice(|| {
             download(&mut kafka, topic, &mut reader, |address, page| {
                 flash.truncate(address);

@@ -14,14 +14,18 @@ const DESCRIBE: Pinned<DescribeConfigsRequest<'_>, 4> = Pinned::NEWEST;
 
 #[inline(never)]
 fn borrowed(name: &String<32>, keys: &Vec<String<16>, 4>, out: &mut [u8]) -> Option<usize> {
-    let resource =
-        compose!(DescribeConfigsResource { resource_name: name, configuration_keys: Some(keys) });
+    let resource = compose!(DescribeConfigsResource {
+        resource_type: 2,
+        resource_name: name,
+        configuration_keys: Some(keys)
+    });
     DESCRIBE.encode(compose!(DescribeConfigsRequest { resources: [resource] }), out).ok()
 }
 
 #[inline(never)]
 fn converted(name: &String<32>, keys: &Vec<String<16>, 4>, out: &mut [u8]) -> Option<usize> {
     let resource = compose!(DescribeConfigsResource {
+        resource_type: 2,
         resource_name: name.as_str(),
         configuration_keys: Nullable(Some(from_iter(keys.iter().map(String::as_str)))),
     });
