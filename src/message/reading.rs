@@ -130,7 +130,7 @@ impl<'r, 'a> Reading<'r, 'a> {
                 {
                     return Some(numbers);
                 }
-                self.reader.elements(kind, pass, next.cx, next.field)
+                self.reader.elements_inline(kind, pass, next.cx, next.field)
             }
             next if next.row.default().is_null() => None,
             next => Some(Elements { bytes: &[], count: 0, cx: next.cx }),

@@ -385,25 +385,38 @@ impl<'a> Reader<'a> {
             cx: Context,
             field: FieldId,
         ) -> Option<Elements<'a>> {
-            let count = self.count(kind, cx, field)?;
-            let (mut at, cx) = (*self, cx.element());
-            match each {
-                Some(pass) => {
-                    for _ in 0..count {
-                        pass(&mut at, cx.passing(), field);
-                        if at.has_failed() {
-                            *self = at;
-                            return None;
-                        }
+            self.elements_inline(kind, each, cx, field)
+        }
+    }
+
+    /// The code of [`elements`](Self::elements), for a caller that all arrays share. A second frame there would take 48 bytes of
+    /// stack for each level of nesting.
+    #[inline(always)]
+    pub(crate) fn elements_inline(
+        &mut self,
+        kind: Kind,
+        each: Option<PassOne<'a>>,
+        cx: Context,
+        field: FieldId,
+    ) -> Option<Elements<'a>> {
+        let count = self.count(kind, cx, field)?;
+        let (mut at, cx) = (*self, cx.element());
+        match each {
+            Some(pass) => {
+                for _ in 0..count {
+                    pass(&mut at, cx.passing(), field);
+                    if at.has_failed() {
+                        *self = at;
+                        return None;
                     }
                 }
-                // This cannot fail: the count has been checked.
-                None => drop(at.take(count * usize::from(kind.size()))),
             }
-            let (bytes, count) = (at.since(*self), count as u32);
-            *self = at;
-            Some(Elements { bytes, count, cx: cx.trusted() })
+            // This cannot fail: the count has been checked.
+            None => drop(at.take(count * usize::from(kind.size()))),
         }
+        let (bytes, count) = (at.since(*self), count as u32);
+        *self = at;
+        Some(Elements { bytes, count, cx: cx.trusted() })
     }
 
     /// Fast path: reads an array with elements of `size` bytes if its count fits in one byte.
