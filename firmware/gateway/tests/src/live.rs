@@ -7,6 +7,7 @@ use crate::site::{ENTRANCE, MAX_BROKERS, Site};
 use embassy_net::Stack;
 use embassy_net::tcp::TcpSocket;
 use embassy_time::{Duration, Timer, with_timeout};
+use std::collections::HashSet;
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::sync::mpsc::{TryRecvError, channel};
 
@@ -44,11 +45,13 @@ pub async fn run(site: &'static Site) {
         match commands.try_recv().as_deref() {
             Ok(command @ ("down" | "up")) => site.network.borrow_mut().set_down(command == "down"),
             Ok("report") => {
-                let records: i64 = (0..site.cluster.partitions(UP))
-                    .map(|it| site.cluster.end_offset(UP, it))
-                    .sum();
+                let values: Vec<_> = (0..site.cluster.partitions(UP))
+                    .flat_map(|it| site.cluster.values(UP, it))
+                    .collect();
                 println!(
-                    "{records} records, {} handshakes, {} bytes",
+                    "{} records, {} distinct, {} handshakes, {} bytes",
+                    values.len(),
+                    values.iter().collect::<HashSet<_>>().len(),
                     site.handshakes(),
                     site.network.borrow().bytes
                 );

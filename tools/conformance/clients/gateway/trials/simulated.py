@@ -1,7 +1,8 @@
 """Runs librdkafka with its defaults through the firmware's logic, in the simulated site of firmware/gateway/tests at 200 ms.
 
 Each case runs with and without lost packets, with more sockets, and on a direct connection. The times are printed, and not
-checked. So is the number of copies, since a producer without idempotence stores a request twice if it times out.
+checked. Each record has to be stored, and only a link that loses packets may store copies, since a producer without
+idempotence repeats a request that times out.
 
 Arguments: WORK_DIR
 """
@@ -27,10 +28,11 @@ PROJECT = Path("firmware/gateway/tests")
 PORTS = 20
 # The seconds for which producers send, and the longest wait after that, which is librdkafka's `message.timeout.ms`.
 DURATION, PATIENCE = 60, 300
+LOSSY = "loss=10"
 # The option and the further settings of each site. Ten producers and two consumers want 38 sockets.
 SITES = {
     "by default": ("loss=0", ""),
-    "with 1 % lost": ("loss=10", ""),
+    "with 1 % lost": (LOSSY, ""),
     "with 48 sockets": ("loss=0", "sockets = 48"),
     "direct": ("direct=1", ""),
 }
@@ -41,6 +43,7 @@ class Site:
 
     def __init__(self, stack: ExitStack, work: Path, port: int, option: str, settings: str) -> None:
         self.settings = {"bootstrap.servers": f"127.0.0.1:{port}", "log_level": 0}
+        self.loses_packets = option == LOSSY
         file = work / f"{port}.toml"
         file.write_text(f"first_port = {port}\n{settings}\n{(PROJECT / 'site.toml').read_text()}")
         self._process = stack.enter_context(subprocess.Popen(
@@ -50,9 +53,11 @@ class Site:
         ))
         assert self._process.stdout.readline() == "ready\n", "The site has not started."
 
-    def stored(self) -> int:
+    def stored(self) -> tuple[int, int]:
+        """Returns the number of distinct values that the cluster has, and that of their further copies."""
         self._process.stdin.write("report\n")
-        return int(self._process.stdout.readline().split()[0])
+        counts = {name: int(count) for count, name in map(str.split, self._process.stdout.readline().split(","))}
+        return counts["distinct"], counts["records"] - counts["distinct"]
 
     def consumer(self, topic: str) -> Consumer:
         consumer = Consumer(self.settings | {"group.id": topic, "auto.offset.reset": "earliest"})
@@ -70,15 +75,19 @@ def produce(site: Site, count: int) -> str:
         else:
             delays.append(record.latency())
 
-    before, start = site.stored(), time.monotonic()
+    (distinct_before, copies_before), start = site.stored(), time.monotonic()
     for number in range(50 * DURATION):
         time.sleep(max(0, start + number / 50 - time.monotonic()))
         for index, producer in enumerate(producers):
-            producer.produce("plant.up", f"{index} {number}", on_delivery=report)
+            # The last number sets these values apart from those of earlier cases.
+            producer.produce("plant.up", f"{index} {number} {distinct_before}", on_delivery=report)
             producer.poll(0)
     assert not sum(producer.flush(PATIENCE) for producer in producers) and not errors, errors[:5]
-    copies = site.stored() - before - count * 50 * DURATION
-    assert copies >= 0, f"{-copies} records are lost."
+    distinct, copies = site.stored()
+    distinct -= distinct_before
+    copies -= copies_before
+    assert distinct == count * 50 * DURATION, f"{distinct} of {count * 50 * DURATION} records are stored."
+    assert site.loses_packets or not copies, f"{copies} records are stored twice, although no packet was lost."
     return f"the median delay is {statistics.median(delays):.1f} s, and the worst {max(delays):.1f} s; {copies} copies"
 
 
@@ -114,7 +123,7 @@ def crowd(site: Site) -> str:
     assert len(values) == total, f"The group has read {len(values)} of {total} records."
     newest: dict[tuple[int, int], int] = defaultdict(lambda: -1)
     for value, (partition, _) in sorted(values.items(), key=lambda item: item[1]):
-        producer, number = map(int, value.split())
+        producer, number, _ = map(int, value.split())
         assert number > newest[partition, producer], f"Record {number} of producer {producer} is out of order."
         newest[partition, producer] = number
     return f"{result}; all is read after {time.monotonic() - start:.0f} s"
