@@ -66,6 +66,8 @@ pub(crate) struct Member<'d> {
     poll_timer: PollTimer,
     /// The end of the half of the poll interval that the timer is in.
     half_ends_at: Time,
+    /// Reads the milliseconds of a driver that sleeps while the program polls.
+    counter: Option<fn() -> u64>,
     /// The earliest time for the next request.
     paused_until: Time,
     /// The number of consecutive errors.
@@ -85,7 +87,7 @@ pub(crate) struct Member<'d> {
 enum PollTimer {
     /// The program has only followers, which need not poll.
     Off,
-    /// The program has polled since the last review. Only drivers know the time.
+    /// The program has polled since the last review, at a time that only the driver knows.
     Polled,
     FirstHalf,
     SecondHalf,
@@ -139,6 +141,7 @@ impl<'d> Member<'d> {
             asked_at: 0,
             session_ends_at: NEVER,
             poll_timer: PollTimer::Off,
+            counter: None,
             half_ends_at: 0,
             paused_until: 0,
             failures: 0,

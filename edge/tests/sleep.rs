@@ -1,6 +1,8 @@
 //! Tasks sleep while they wait for the client, also if their waker differs from its clones.
 
-use kafka_edge::{Memory, Options, Record, Tcp};
+use embassy_futures::select::select;
+use embedded_io_async::ErrorKind;
+use kafka_edge::{Connect, Memory, Options, Record, Start, StartAt, Tcp};
 use std::cell::Cell;
 use std::future::pending;
 use std::pin::{Pin, pin};
@@ -13,6 +15,22 @@ use test_support::network::Network;
 thread_local! {
     /// The wakes that the test's own thread has caused. Timers expire on another one, so they do not count.
     static WAKES: Cell<usize> = const { Cell::new(0) };
+}
+
+/// A network whose attempts to connect never end.
+struct Unreachable;
+
+impl Connect for Unreachable {
+    type Error = ErrorKind;
+    type Connection<'a> = <Tcp<Network, Network> as Connect>::Connection<'a>;
+
+    async fn connect<'a>(
+        &'a mut self,
+        _: &'a str,
+        _: u16,
+    ) -> Result<Self::Connection<'a>, ErrorKind> {
+        pending().await
+    }
 }
 
 struct Task;
@@ -61,6 +79,30 @@ fn a_waiting_task_sleeps() {
     let ticket = kafka.try_send("readings", Record::new(b"1")).unwrap();
     assert_sleeps(kafka.outcome(ticket));
     assert_sleeps(kafka.flush());
+}
+
+/// The unit tests of the client take each call through its states with a cluster.
+#[test]
+fn a_call_in_the_task_of_its_runner_sleeps() {
+    let options = Options::new("localhost:9092");
+    for options in [options, options.group_id("heaters")] {
+        let mut memory: Memory<4096> = Memory::new();
+        let (kafka, mut runner) = kafka_edge::with_options(&mut memory, options);
+        let (mut consumer, mut disk) =
+            (kafka.subscribe("commands", Start::Oldest).unwrap(), Disk::default());
+        let ticket = kafka.try_send("readings", Record::new(b"1")).unwrap();
+        macro_rules! assert_each_sleeps { ($($call:expr),*) => {
+            $(assert_sleeps(select(runner.run(Unreachable, &mut disk), $call));)*
+        } }
+        assert_each_sleeps!(
+            consumer.poll(&mut [0; 100]),
+            consumer.poll_until_caught_up(&mut [0; 100]),
+            consumer.seek(0, StartAt::Offset(0)),
+            kafka.outcome(ticket),
+            kafka.flush(),
+            kafka.finish()
+        );
+    }
 }
 
 #[test]

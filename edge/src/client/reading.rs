@@ -128,6 +128,7 @@ impl Client<'_> {
             self.consumer.wanted_memory().and_then(|len| self.producer.cede_memory(len))
         {
             self.consumer.set_memory(memory);
+            self.cx.wake(Interest::Network);
         }
     }
 
@@ -177,7 +178,7 @@ impl Client<'_> {
     }
 
     fn begin_poll(&mut self) {
-        self.member.handle_poll(&mut self.cx);
+        self.member.handle_poll(&mut self.cx, &self.consumer);
         self.provide_fetch_buffer();
     }
 
@@ -252,6 +253,17 @@ impl Client<'_> {
         let Some(hooks) = self.optional.group else { return u32::MAX };
         let now = self.advance(counter);
         (hooks.review_timers)(self).saturating_sub(now).try_into().unwrap_or(u32::MAX)
+    }
+
+    /// Lets each poll read the driver's millisecond counter. Otherwise, the driver has to tell the time after the program's
+    /// polls, with [`poll_timers`](Self::poll_timers) or [`restart_poll_timer`](Self::restart_poll_timer).
+    pub(crate) fn set_counter(&mut self, counter: Option<fn() -> u64>) {
+        self.member.set_counter(counter);
+    }
+
+    /// Notes that a poll has lasted until `now`, or until the driver next tells the time.
+    pub(crate) fn restart_poll_timer(&mut self, now: Option<u64>) {
+        self.member.restart_poll_timer(&mut self.cx, &self.consumer, now);
     }
 
     /// Leaves the group, if there is one. Returns `Some` once the coordinator knows that.

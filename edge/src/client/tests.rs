@@ -4,6 +4,7 @@ mod concurrency;
 mod disk;
 #[cfg(feature = "scram")]
 mod sasl;
+mod waking;
 
 use super::session::{Action, Session};
 use super::setup::{Platform, Resources};

@@ -47,6 +47,8 @@ pub(crate) struct Assignment<'d> {
     has_unchosen_offsets: bool,
     /// Counts how often the program has moved a position or changed its partitions.
     changes: u8,
+    /// `true` if the program has made progress for which the connections have not been woken.
+    has_progress: bool,
     /// Follows the partition of a key, if the program has selected one.
     key_reviewer: Option<ReviewKey>,
 }
@@ -69,6 +71,7 @@ impl<'d> Assignment<'d> {
             saved_rank: 0,
             has_unchosen_offsets: false,
             changes: 0,
+            has_progress: false,
             key_reviewer: None,
         }
     }
@@ -135,6 +138,21 @@ impl<'d> Assignment<'d> {
     /// Notes that the program has moved a position or changed its partitions.
     pub(super) fn note_change(&mut self) {
         self.changes = self.changes.wrapping_add(1);
+    }
+
+    /// Notes that the program has taken or finished something, which may let a connection fetch, commit or rebalance.
+    pub(super) fn note_progress(&mut self) {
+        self.has_progress = true;
+    }
+
+    /// Wakes the connections if the program has made progress since the last call.
+    ///
+    /// A call does this when it has to wait, since a wake for each record would be slow. Without progress it must wake nothing:
+    /// if it shares a task with the runner, each wake would repeat the call.
+    pub(super) fn announce_progress(&mut self, cx: &mut Context<'_>) {
+        if core::mem::take(&mut self.has_progress) {
+            cx.wake(Interest::Network);
+        }
     }
 
     /// Returns a number that changes whenever the program wants other records.

@@ -279,15 +279,16 @@ impl FetchBuffer<'_> {
         self.batch_at(0).filter(|_| self.arrival == Arrival::Streaming)
     }
 
-    /// Makes room for more bytes of a batch that is being streamed.
-    pub(super) fn pull(&mut self) {
-        let Some((mut batch, unread)) = self.streamed() else { return };
+    /// Makes room for more bytes of a batch that is being streamed. Returns `true` if there is more room now.
+    pub(super) fn pull(&mut self) -> bool {
+        let Some((mut batch, unread)) = self.streamed() else { return false };
         let (len, freed) = (unread.len(), self.end - BATCH_HEADER_LEN - unread.len());
         shift(&mut self.bytes, BATCH_HEADER_LEN + freed, BATCH_HEADER_LEN, len);
         (self.ready, self.end) = (self.end - freed, self.end - freed);
         batch.read -= freed;
         batch.set_size(batch.size() - freed);
         self.update(&batch);
+        freed > 0
     }
 
     /// Ends a batch that is being streamed where it is now, with up to `most` of its complete records. Returns `true` if it has any.

@@ -170,20 +170,21 @@ impl Consumer<'_> {
 
     /// Has the processed records of a topic committed. Returns `true` once they are.
     fn poll_committed(&mut self, cx: &mut Context<'_>, topic: TopicId) -> bool {
-        let (mut is_seeking, mut has_work) = (false, false);
+        let (mut is_seeking, mut has_work, mut is_new) = (false, false, false);
         self.assignment.partitions.update(topic, |partition| {
             is_seeking |= partition.is_seeking();
-            if partition.needs_commit() {
-                partition.request_commit();
-                has_work = true;
-            }
+            has_work |= partition.needs_commit();
+            is_new |= partition.await_commit();
         });
-        if has_work {
+        if is_new {
             // `Steps` does not sleep while the store may have work.
             if !self.assignment.uses_group() {
                 cx.wake(Interest::Store);
             }
-            cx.wake(Interest::Network);
+            self.assignment.note_progress();
+        }
+        if has_work {
+            self.assignment.announce_progress(cx);
         }
         !is_seeking && !has_work
     }

@@ -97,6 +97,7 @@ impl Holds {
                 }
             }
         }
+        assignment.note_progress();
         Some(hold)
     }
 

@@ -47,7 +47,9 @@ impl Consumer<'_> {
                 holds.hold(assignment, reader, id, offset);
             })
         });
-        if polled.is_none() {
+        if polled.is_some() {
+            assignment.note_progress();
+        } else {
             let has_holds = holds.has_holds(assignment, topic);
             assignment.review_choice(cx, topic, has_holds);
             collector.ask_for_more(assignment, cx, topic);

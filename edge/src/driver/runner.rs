@@ -40,6 +40,8 @@ impl<'d> Runner<'d> {
     /// Returns the client in steps, for programs without an executor.
     pub fn into_steps(mut self) -> Steps<'d> {
         self.use_one_connection();
+        // The program's clock replaces that of an earlier run.
+        self.kafka.with(|client| client.set_counter(None));
         Steps::new(self.kafka, self.buffer)
     }
 
@@ -48,6 +50,7 @@ impl<'d> Runner<'d> {
     #[inline]
     pub fn into_poller(mut self, store: Option<&'d mut dyn BlockingStore>) -> Poller<'d> {
         self.use_one_connection();
+        self.kafka.with(|client| client.set_counter(None));
         Poller::new(self.kafka, self.buffer, store)
     }
 
@@ -225,6 +228,7 @@ async fn keep_until<S: Store, T>(
 
 /// Runs the timers of a group's member. They must not wait for a connection, which can be blocked for minutes.
 async fn timers(kafka: Kafka<'_>) -> Infallible {
+    kafka.with(|client| client.set_counter(Some(now)));
     while kafka.with(|client| client.has_group()) {
         pause(kafka, kafka.with(|client| client.poll_timers(now()))).await;
     }

@@ -12,13 +12,35 @@ use crate::status::problems::Scope;
 const MIN_REACTION: Time = 100;
 
 impl Member<'_> {
+    pub(crate) fn set_counter(&mut self, counter: Option<fn() -> u64>) {
+        self.counter = counter;
+    }
+
     /// Notes that the program polls. A member that has left for lack of that joins again.
-    pub(crate) fn handle_poll(&mut self, cx: &mut Context<'_>) {
-        if self.poll_timer != PollTimer::Off {
-            self.poll_timer = PollTimer::Polled;
-        }
+    pub(crate) fn handle_poll(&mut self, cx: &mut Context<'_>, consumer: &Consumer<'_>) {
+        self.restart_poll_timer(cx, consumer, None);
         if self.departure.take_if(|reason| *reason == Departure::NotPolled).is_some() {
             cx.wake(Interest::Network);
+        }
+    }
+
+    /// Restarts the poll timer at `now`, a reading of the driver's counter. If neither the caller nor the member can read that, the
+    /// next review does it. This only puts off the end of the timer, so the driver need not be woken.
+    pub(crate) fn restart_poll_timer(
+        &mut self,
+        cx: &mut Context<'_>,
+        consumer: &Consumer<'_>,
+        now: Option<u64>,
+    ) {
+        if self.poll_timer == PollTimer::Off {
+            return;
+        }
+        match now.or_else(|| self.counter.map(|read| read())) {
+            Some(now) => {
+                cx.clock.advance(now);
+                self.begin_half(cx, consumer, PollTimer::FirstHalf);
+            }
+            None => self.poll_timer = PollTimer::Polled,
         }
     }
 
@@ -42,7 +64,7 @@ impl Member<'_> {
     }
 
     fn review_polls(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) -> Time {
-        self.poll_timer = match self.poll_timer {
+        let half = match self.poll_timer {
             _ if self.departure.is_some() => return NEVER,
             PollTimer::Off => return NEVER,
             PollTimer::Polled => PollTimer::FirstHalf,
@@ -57,8 +79,13 @@ impl Member<'_> {
                 return NEVER;
             }
         };
+        self.begin_half(cx, consumer, half);
+        self.half_ends_at
+    }
+
+    fn begin_half(&mut self, cx: &Context<'_>, consumer: &Consumer<'_>, half: PollTimer) {
+        self.poll_timer = half;
         self.half_ends_at =
             cx.now() + MIN_REACTION.max(consumer.assignment().max_poll_interval() / 2);
-        self.half_ends_at
     }
 }

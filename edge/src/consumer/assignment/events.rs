@@ -74,6 +74,7 @@ impl Assignment<'_> {
             let start = if has_offset_store { partition.committed() } else { partition.position() };
             if let Some(event) = partition.take_event(start.is_some() && index != UNKNOWN_INDEX) {
                 subscription.events_from = first_waiting.min(index);
+                self.note_progress();
                 return Some(event);
             } else if partition.awaits_assigned_event() {
                 first_waiting = first_waiting.min(index);
@@ -94,6 +95,7 @@ impl Assignment<'_> {
 
     fn remove_released(&mut self, cx: &mut Context<'_>, topic: TopicId) {
         self.partitions.remove_if(cx, |known| known.topic() == topic && known.is_released());
+        cx.wake(Interest::Network);
     }
 
     /// Has the partitions of a topic announced anew.
@@ -103,6 +105,5 @@ impl Assignment<'_> {
         if let Some(subscription) = self.subscriptions.get_mut(topic) {
             subscription.events_from = 0;
         }
-        cx.wake(Interest::Network);
     }
 }

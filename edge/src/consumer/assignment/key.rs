@@ -106,6 +106,7 @@ impl Assignment<'_> {
         subscription.partition_count = Some(count);
         partition.request_commit();
         cx.wake(Interest::Store);
+        self.note_progress();
         Some(())
     }
 
@@ -131,8 +132,7 @@ impl Assignment<'_> {
             partition.set_commit_limit(old.position());
         }
         // The store must not be saving the slot, and `done` can only wait for the partition that has it.
-        if has_store && !partition.poll_saved() {
-            cx.wake(Interest::Store);
+        if has_store && !partition.poll_saved(cx) {
             return None;
         }
         let begins_visit = subscription.home() == Some(old.index());
@@ -151,6 +151,7 @@ impl Assignment<'_> {
         new.request_commit();
         new.set_handover((begins_visit || !handover.is_last_visit).then_some(parked));
         cx.wake(Interest::Store);
+        self.note_progress();
         Some(())
     }
 }

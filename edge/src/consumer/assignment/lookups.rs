@@ -255,7 +255,9 @@ impl Assignment<'_> {
         // The unread records of a revoked partition are dropped, and left to its next owner.
         self.partitions.update(topic, |partition| {
             if !partition.is_revoked() {
+                let position = partition.position();
                 partition.pass_skipped();
+                self.has_progress |= partition.position() != position;
             }
         });
     }

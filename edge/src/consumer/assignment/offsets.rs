@@ -32,7 +32,7 @@ impl Assignment<'_> {
         for partition in self.partitions.values_mut() {
             if has_offset_store && partition.needs_commit() {
                 is_committed = false;
-                if partition.request_commit() {
+                if partition.await_commit() {
                     cx.wake(Interest::Store);
                     cx.wake(Interest::Network);
                 }

@@ -227,6 +227,9 @@ impl Collector<'_> {
         records: i32,
     ) {
         let topic = batch.origin.topic;
+        if len > 0 || records > 0 {
+            assignment.note_progress();
+        }
         if self.buffer.read(batch, len, records)
             && let Some(subscription) = assignment.subscriptions.get_mut(topic)
         {
@@ -251,11 +254,12 @@ impl Collector<'_> {
         topic: TopicId,
     ) {
         let Some(subscription) = assignment.subscriptions.get_mut(topic) else { return };
-        subscription.is_paused = false;
-        if subscription.cursor.is_some() {
-            self.buffer.pull();
+        let was_paused = core::mem::take(&mut subscription.is_paused);
+        let has_more_room = subscription.cursor.is_some() && self.buffer.pull();
+        if was_paused || has_more_room {
+            assignment.note_progress();
         }
-        cx.wake(Interest::Network);
+        assignment.announce_progress(cx);
     }
 }
 

@@ -23,13 +23,32 @@ pub(super) struct Commit {
     next_at: Time,
     /// The key of the offset in a store.
     key: Option<ValueKey>,
-    /// `true` if a commit is due.
-    is_wanted: bool,
+    demand: Demand,
     /// The number of consecutive commits that the group has refused.
     failures: u8,
 }
 
+/// The demand for a commit.
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Demand {
+    #[default]
+    None,
+    /// A commit is due. The store and the connections may not have been woken for it.
+    Due,
+    /// A call of the program waits for the commit, and has woken them.
+    Awaited,
+}
+
 impl Commit {
+    fn is_wanted(&self) -> bool {
+        self.demand != Demand::None
+    }
+
+    /// Notes that a call waits for a commit. Returns `true` if that is new.
+    fn begin_wait(&mut self) -> bool {
+        core::mem::replace(&mut self.demand, Demand::Awaited) != Demand::Awaited
+    }
+
     /// Notes what the store or the group has.
     pub(super) fn restore(&mut self, bookmark: Bookmark) {
         self.committed = Offset::new(bookmark.encode());

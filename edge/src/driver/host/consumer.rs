@@ -171,14 +171,14 @@ impl AsyncConsumer<'_> {
     /// Waits for the next record, change of the partitions or [problem](Event::Problem).
     pub async fn poll(&mut self) -> Event<'_> {
         let (client, poll) = (self.handle.client(), self.handle.poller(Core::poll_event));
-        client.until(Interest::Progress, poll).await.view(self.handle.buffer())
+        client.until_polled(poll).await.view(self.handle.buffer())
     }
 
     /// Polls, but returns `None` if the consumer [is caught up](Self::is_caught_up), like [`Consumer::poll_until_caught_up`].
     pub async fn poll_until_caught_up(&mut self) -> Option<Event<'_>> {
         let (client, poll) =
             (self.handle.client(), self.handle.poller(Core::poll_event_until_caught_up));
-        Some(client.until(Interest::Progress, poll).await?.view(self.handle.buffer()))
+        Some(client.until_polled(poll).await?.view(self.handle.buffer()))
     }
 
     /// Commits all records that the consumer has polled. Returns `Ok` once the group or the store has the offsets.

@@ -83,14 +83,52 @@ impl<'c> Handle<'c> {
                 // After the process was suspended, this thread can be the first to see that the session has expired.
                 core.poll_timers(self.client.now());
             }
-            poll(core, &mut self.attachment.reader, &mut self.buffer)
+            let polled = poll(core, &mut self.attachment.reader, &mut self.buffer);
+            self.end_poll(core, polled)
         }
+    }
+
+    /// Copies the next chunk of a long record to `out`, if it has arrived, and returns its size.
+    pub(crate) fn poll_chunk(&self, core: &mut Core<'_>, out: &mut [u8]) -> Option<usize> {
+        let len = core.poll_chunk(&self.reader(), out);
+        self.end_poll(core, len)
+    }
+
+    /// Restarts the group's poll timer after a poll that has found nothing, since that may wake no other thread.
+    fn end_poll<T>(&self, core: &mut Core<'_>, polled: Option<T>) -> Option<T> {
+        if polled.is_none() {
+            core.restart_poll_timer(Some(self.client.now()));
+        }
+        polled
     }
 
     pub(crate) fn fmt(&self, name: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct(name)
             .field("client", &self.client.with(|client| client.report()))
             .finish_non_exhaustive()
+    }
+}
+
+impl Shared {
+    /// Waits until `poll` returns a value. For a group's poll timer, the poll counts until its end even if it is cancelled.
+    pub(crate) async fn until_polled<T>(
+        &self,
+        poll: impl FnMut(&mut Core<'static>) -> Option<T>,
+    ) -> T {
+        let cancellation = Cancellation(self);
+        let polled = self.until(Interest::Progress, poll).await;
+        // A poll that ends by itself has just been counted, so it need not take the lock again.
+        std::mem::forget(cancellation);
+        polled
+    }
+}
+
+/// Restarts the group's poll timer when it is dropped.
+struct Cancellation<'c>(&'c Shared);
+
+impl Drop for Cancellation<'_> {
+    fn drop(&mut self) {
+        self.0.call(|core| core.restart_poll_timer(Some(self.0.now())));
     }
 }
 

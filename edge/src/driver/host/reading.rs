@@ -14,17 +14,17 @@ macro_rules! blocking_calls {
             /// Copies the next chunk of a [long](crate::Event::Long) record to `buffer`, and returns its size, like
             /// [`Consumer::rest`](crate::Consumer::rest) on a device. Returns 0 after the last chunk.
             pub fn rest(&mut self, buffer: &mut [u8]) -> usize {
-                self.handle.wait(|core, reader| core.poll_chunk(reader, buffer))
+                self.handle.wait(|core, _| self.handle.poll_chunk(core, buffer))
             }
 
             /// Copies a chunk like [`rest`](Self::rest), but returns `None` if there is none within `timeout`.
             pub fn rest_timeout(&mut self, buffer: &mut [u8], timeout: Duration) -> Option<usize> {
-                self.handle.wait_timeout(timeout, |core, reader| core.poll_chunk(reader, buffer))
+                self.handle.wait_timeout(timeout, |core, _| self.handle.poll_chunk(core, buffer))
             }
 
             /// Does the same as [`rest`](Self::rest) without waiting. Returns `None` if the next chunk has not arrived yet.
             pub fn try_rest(&mut self, buffer: &mut [u8]) -> Option<usize> {
-                self.handle.with(|core, reader| core.poll_chunk(reader, buffer))
+                self.handle.with(|core, _| self.handle.poll_chunk(core, buffer))
             }
 
             /// Continues at another record of a partition, like [`Consumer::seek`](crate::Consumer::seek) on a device. It waits only until the
@@ -86,7 +86,7 @@ macro_rules! async_calls {
         impl<'c> $handle<'c> {
             /// Copies the next chunk of a [long](crate::Event::Long) record to `buffer`, and returns its size. Returns 0 after the last chunk.
             pub async fn rest(&mut self, buffer: &mut [u8]) -> usize {
-                self.handle.until(|core, reader| core.poll_chunk(reader, buffer)).await
+                self.handle.client().until_polled(|core| self.handle.poll_chunk(core, buffer)).await
             }
 
             /// Continues at another record of a partition, like [`Consumer::seek`](crate::Consumer::seek) on a device.

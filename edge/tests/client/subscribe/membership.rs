@@ -101,6 +101,25 @@ fn a_poll_that_waits_for_records_keeps_the_membership() {
 }
 
 #[test]
+fn a_poll_counts_until_it_is_cancelled() {
+    for site in sites(1) {
+        let kafka = site.start(IMPATIENT);
+        let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        assert_eq!(site.poll(&mut jobs, 1), "assigned 0");
+        {
+            let mut buffer = [0; 100];
+            let mut poll = std::pin::pin!(jobs.poll(&mut buffer));
+            assert!(embassy_futures::poll_once(&mut poll).is_pending());
+            site.work(9);
+        }
+        site.work(19);
+        assert_eq!(causes(kafka), []);
+        site.work(5);
+        assert_eq!(causes(kafka), [Cause::PollIntervalExceeded]);
+    }
+}
+
+#[test]
 fn a_member_whose_session_has_expired_hands_out_no_records() {
     for site in sites(1) {
         site.append(3);

@@ -1,6 +1,7 @@
 //! Decides which offset to commit, and whether the program has anything to lose with the partition.
 
 use crate::consumer::offset::{Bookmark, Offset};
+use crate::consumer::partition::commit::Demand;
 use crate::consumer::partition::{AssignedPartition, Commits};
 
 impl AssignedPartition {
@@ -46,7 +47,8 @@ impl AssignedPartition {
         if self.commits() == Commits::Manual && self.commit_limit() >= bookmark.offset() {
             self.commit.limit = None;
         }
-        (self.commit.committed, self.commit.committing, self.commit.is_wanted) = (None, None, true);
+        (self.commit.committed, self.commit.committing) = (None, None);
+        self.request_commit();
     }
 
     /// Returns what a commit saves. After a restart, the program gets each record again that it has not processed.
@@ -102,9 +104,21 @@ impl AssignedPartition {
         (self.polled_end()..=self.committed()).contains(&Some(offset))
     }
 
-    /// Makes a commit due. Returns `false` if it was already.
-    pub(crate) fn request_commit(&mut self) -> bool {
-        !core::mem::replace(&mut self.commit.is_wanted, true)
+    /// Makes a commit due.
+    pub(crate) fn request_commit(&mut self) {
+        self.commit.demand = Demand::Due;
+    }
+
+    /// Makes a commit due for a call that waits, if one is needed. Returns `true` if the call has to wake those who commit.
+    pub(crate) fn await_commit(&mut self) -> bool {
+        if self.needs_commit() {
+            return self.commit.begin_wait();
+        }
+        // If the program has taken its offset back, nobody acts on the demand. Its next offset needs another wake.
+        if self.commit.demand == Demand::Awaited {
+            self.commit.demand = Demand::Due;
+        }
+        false
     }
 
     /// Returns the number that is being committed. For the group, it is always an offset.

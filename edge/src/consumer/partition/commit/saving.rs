@@ -5,7 +5,7 @@ use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::consumer::offset::Offset;
 use crate::consumer::partition::AssignedPartition;
-use crate::consumer::partition::commit::Commit;
+use crate::consumer::partition::commit::Demand;
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -27,31 +27,37 @@ impl AssignedPartition {
     /// Makes a commit due if there is progress, unless the last one was less than `interval` ago.
     pub(crate) fn auto_commit_to_store(&mut self, cx: &mut Context<'_>, interval: Time) {
         if cx.now() >= self.commit.next_at && !self.commit.has(self.bookmark_to_commit()) {
-            (self.commit.is_wanted, self.commit.next_at) = (true, cx.now() + interval);
+            self.request_commit();
+            self.commit.next_at = cx.now() + interval;
             cx.wake(Interest::Store);
         }
     }
 
     /// Has the position saved. Returns `true` once the store has it, and is not saving the partition.
-    pub(crate) fn poll_saved(&mut self) -> bool {
-        self.commit.is_wanted |= !self.commit.has(self.bookmark());
-        !self.commit.is_wanted && self.commit.committing.is_none()
+    pub(crate) fn poll_saved(&mut self, cx: &mut Context<'_>) -> bool {
+        let is_due = self.commit.is_wanted() || !self.commit.has(self.bookmark());
+        if is_due && self.commit.begin_wait() {
+            cx.wake(Interest::Store);
+        }
+        !is_due && self.commit.committing.is_none()
     }
 
     pub(crate) fn wants_store_commit(&self) -> bool {
-        self.commit.is_wanted && self.commit.committing.is_none()
+        self.commit.is_wanted() && self.commit.committing.is_none()
     }
 
     pub(crate) fn begin_store_commit(&mut self, key: ValueKey) {
         self.commit.committing = Offset::new(self.bookmark_to_commit().encode());
-        (self.commit.is_wanted, self.commit.key) = (false, Some(key));
+        (self.commit.demand, self.commit.key) = (Demand::None, Some(key));
     }
 
     /// Notes that the store has synced what it has saved.
     pub(crate) fn end_store_commit(&mut self) {
         if self.commit.key.is_some() && self.commit.committing.is_some() {
             self.commit.committed = self.commit.committing.take();
-            self.commit.is_wanted &= !self.commit.has(self.bookmark_to_commit());
+            if self.commit.has(self.bookmark_to_commit()) {
+                self.commit.demand = Demand::None;
+            }
         }
     }
 }
@@ -74,9 +80,9 @@ impl AssignedPartition {
 
     /// Returns the time at which the offset is committed to the group, if it has to be.
     pub(crate) fn group_commit_at(&self) -> Option<Time> {
-        let Commit { is_wanted, next_at, .. } = self.commit;
-        let is_due = if self.is_revoked() { self.has_final_attempts() } else { is_wanted };
-        (is_due && self.needs_commit()).then_some(next_at)
+        let is_due =
+            if self.is_revoked() { self.has_final_attempts() } else { self.commit.is_wanted() };
+        (is_due && self.needs_commit()).then_some(self.commit.next_at)
     }
 
     /// Notes whether the next OffsetCommit request has the partition.
@@ -100,7 +106,7 @@ impl AssignedPartition {
         }
         let commit = &mut self.commit;
         if error == ErrorCode::None {
-            (commit.committed, commit.is_wanted, commit.failures) = (Some(offset), false, 0);
+            (commit.committed, commit.demand, commit.failures) = (Some(offset), Demand::None, 0);
             cx.resolve(scope);
             cx.wake(Interest::Progress);
         } else {
