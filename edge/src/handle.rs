@@ -328,6 +328,11 @@ impl<'d> Kafka<'d> {
         self.wait_for(Interest::Progress, poll)
     }
 
+    /// Returns the guard that a consumer's poll holds while it waits.
+    pub(crate) fn begin_poll(&self) -> Polling<'d> {
+        Polling(*self)
+    }
+
     /// Waits until the task is woken, by the next such event or otherwise.
     pub(crate) fn notified(&self, interest: Interest) -> impl Future<Output = ()> {
         let mut is_registered = false;
@@ -352,6 +357,15 @@ impl<'d> Kafka<'d> {
             }
             Poll::Pending
         })
+    }
+}
+
+/// Restarts the group's poll timer when it is dropped, so that a poll counts until its end even if it is cancelled.
+pub(crate) struct Polling<'d>(Kafka<'d>);
+
+impl Drop for Polling<'_> {
+    fn drop(&mut self) {
+        self.0.with(|client| client.restart_poll_timer(None));
     }
 }
 

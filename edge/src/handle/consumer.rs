@@ -4,7 +4,6 @@ use crate::consumer::reader::Reader;
 use crate::consumer::received::Event;
 use crate::consumer::selection::Selection;
 use crate::handle::Kafka;
-use crate::handle::reading::Polling;
 use crate::status::cause::Cause;
 use core::mem::ManuallyDrop;
 
@@ -83,7 +82,7 @@ impl Consumer<'_> {
     /// The future can be dropped at any time. No event is lost.
     #[doc(alias("consume", "consumer_poll", "recv"))]
     pub async fn poll<'b>(&mut self, buffer: &'b mut [u8]) -> Event<'b> {
-        let _polling = Polling(self.kafka);
+        let _polling = self.kafka.begin_poll();
         let polled = self.kafka.wait(|client| client.poll_event(&mut self.reader, buffer)).await;
         polled.view(buffer)
     }
@@ -120,7 +119,7 @@ impl Consumer<'_> {
     /// # Cancellation
     /// The future can be dropped at any time. No event is lost.
     pub async fn poll_until_caught_up<'b>(&mut self, buffer: &'b mut [u8]) -> Option<Event<'b>> {
-        let _polling = Polling(self.kafka);
+        let _polling = self.kafka.begin_poll();
         let polled = self
             .kafka
             .wait(|client| client.poll_event_until_caught_up(&mut self.reader, buffer))

@@ -1,7 +1,6 @@
 //! The calls of a [`Consumer`] for long records, partitions and positions. The macro takes a type with the fields `kafka` and `reader`.
 
 use crate::consumer::start::StartAt;
-use crate::handle::Kafka;
 use crate::handle::consumer::Consumer;
 use crate::status::cause::Cause;
 
@@ -19,7 +18,7 @@ macro_rules! reading_calls {
             /// # Cancellation
             /// The future can be dropped at any time. No chunk is lost.
             pub async fn rest(&mut self, buffer: &mut [u8]) -> usize {
-                let _polling = $crate::handle::reading::Polling(self.kafka);
+                let _polling = self.kafka.begin_poll();
                 self.kafka.wait(|client| client.poll_chunk(&self.reader, buffer)).await
             }
 
@@ -140,12 +139,3 @@ macro_rules! reading_calls {
 pub(crate) use reading_calls;
 
 reading_calls!(Consumer);
-
-/// Restarts the group's poll timer when it is dropped, so that a poll counts until its end even if it is cancelled.
-pub(crate) struct Polling<'d>(pub(crate) Kafka<'d>);
-
-impl Drop for Polling<'_> {
-    fn drop(&mut self) {
-        self.0.with(|client| client.restart_poll_timer(None));
-    }
-}
