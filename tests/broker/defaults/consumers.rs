@@ -1,7 +1,7 @@
 //! The defaults that keep records from consumers.
 
-use crate::topic::{Topic, Transaction, check, connect_to_coordinator, patiently, wait_until};
-use kafka_codec::api::{end_txn::*, fetch::*, heartbeat::*, join_group::*, sync_group::*};
+use crate::topic::{Topic, Transaction, check, connect_to_coordinator, patiently};
+use kafka_codec::api::{end_txn::*, fetch::*, join_group::*, sync_group::*};
 use kafka_codec::record::Record;
 use kafka_codec::{Array, ErrorCode, compose};
 
@@ -37,12 +37,12 @@ fn end_txn_aborts() {
     assert_eq!(partition.aborted_transactions.unwrap().len(), 1);
 }
 
+/// The module `group` tests the rebalance timeout.
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
-fn a_member_needs_its_timeouts_and_its_protocol() {
+fn a_member_needs_its_session_timeout_and_its_protocol() {
     let protocols = [JoinGroupRequestProtocol { name: "range", ..Default::default() }];
     let right = JoinGroupRequest::new("patient", Array::Items(&protocols));
-    // The cluster has only one coordinator.
     let [mut joining, mut kafka] = [(); 2].map(|()| connect_to_coordinator(0, "patient"));
     let mut join = |request: JoinGroupRequest<'_>| {
         let member_id = joining.call(&request).unwrap().member_id.to_owned();
@@ -71,15 +71,4 @@ fn a_member_needs_its_timeouts_and_its_protocol() {
         requests.map(|request| kafka.call(&request).unwrap().error_code),
         [inconsistent, inconsistent, 0]
     );
-
-    // The session of this member would last longer than the test waits.
-    let (member_id, generation_id) =
-        join(JoinGroupRequest { group_id: "hasty", ..without!(right, rebalance_timeout_ms) })
-            .unwrap();
-    let heartbeat = compose!(HeartbeatRequest {
-        group_id: "hasty",
-        generation_id,
-        member_id: member_id.as_str()
-    });
-    wait_until(|| kafka.call(&heartbeat).unwrap().error_code == ErrorCode::UnknownMemberId.code());
 }
