@@ -1,7 +1,7 @@
 //! The fields about which `compose!` warns if a program leaves them out.
 //!
-//! A field is listed if its default loses or hides data, or makes the request fail or do nothing. tests/broker/defaults
-//! shows that for each one on a real broker. Two kinds of fields are not listed:
+//! A field is listed if its default loses or hides data, or makes the request fail or do nothing. The tests in tests/broker
+//! show that for each one on a real broker. Two kinds of fields are not listed:
 //!
 //! - Those whose default is often right. `min_bytes` is 0 in a Fetch that must not wait, `transaction_timeout_ms` means nothing
 //!   to an idempotent producer, and the `topics` of an `OffsetFetchRequest` have to keep their default since version 8.
@@ -57,7 +57,7 @@ harmful_defaults! {
             "with the default of 0, the broker ignores the isolation level, so a consumer skips the records of open transactions";
     }
     super::list_offsets::ListOffsetsPartition<'_> {
-        timestamp: "to -2 for the first offset, to -1 for the last, or to a time",
+        timestamp: "to -2 for the first offset, to -1 for the end, or to a time",
             "the default of 0 skips records without a timestamp, and finds no offset in an empty partition";
     }
     super::share_fetch::ShareFetchRequest<'_> {

@@ -52,7 +52,7 @@ impl<'a> PartitionProduceData<'a> {
     ///
     /// 1. Read all records with [`records_with`](RecordBatch::records_with), and refuse the batch with
     ///    [`ErrorCode::InvalidRecord`] if that fails. A client can compute a right checksum over a wrong count or length,
-    ///    and then consumers stop or miss records.
+    ///    and then consumers stop or miss records. In a compressed batch, Kafka also requires consecutive offsets.
     /// 2. Pass the highest timestamp of the records to [`set_max_timestamp`](super::RecordBatchMut::set_max_timestamp), since
     ///    some clients leave it out, and call [`update_crc`](super::RecordBatchMut::update_crc).
     /// 3. Give the batch its offset with [`set_base_offset`](super::RecordBatchMut::set_base_offset).
