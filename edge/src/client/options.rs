@@ -299,7 +299,7 @@ impl<'o> Options<'o> {
     /// Sets `max.poll.interval.ms`, the time that the program has to finish its records in a rebalance. Defaults to 5 minutes.
     ///
     /// Once the program has [subscribed](crate::Kafka::subscribe), the client also leaves its group if no topic is polled for this
-    /// time, and joins again at the next poll. A poll that waits for records counts for as long as it waits.
+    /// time, and joins again at the next poll. A `poll` or `rest` that waits counts until it returns or is cancelled.
     #[doc(alias("max.poll.interval.ms", "rebalance.timeout.ms"))]
     pub const fn max_poll_interval(self, time: Duration) -> Self {
         Self { max_poll_interval: positive_millis(time), ..self }
