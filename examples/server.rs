@@ -9,7 +9,7 @@ use kafka_codec::api::{api_versions::*, fetch::*, init_producer_id::*, list_offs
 use kafka_codec::api::{metadata::*, produce::*};
 use kafka_codec::frame::{self, Frame, Part, Parts, RequestHeader, RequestIds};
 use kafka_codec::pinned::{Nullable, from_iter, gap};
-use kafka_codec::record::{Compression, RecordBatch, RecordBatchMut};
+use kafka_codec::record::{RecordBatch, RecordBatchMut, TimestampType};
 use kafka_codec::{ApiKey, Array, BatchFault, ErrorCode, ErrorKind, compose};
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -189,11 +189,13 @@ impl Server {
             return Err(ErrorCode::UnknownTopicOrPartition);
         }
         let batch = partition.batch()?;
-        let max_timestamp = check_records(&batch)?;
         let mut bytes = batch.bytes().to_vec();
         let mut stored =
             RecordBatchMut::decode(&mut bytes).map_err(|_| ErrorCode::CorruptMessage)?;
-        // Some clients leave this field out.
+        // Some clients leave out the highest timestamp, and a copy of another log's batch can claim a log append time.
+        stored.set_attributes(batch.attributes().with_timestamp_type(TimestampType::CreateTime));
+        let max_timestamp =
+            check_records(&stored.as_batch().map_err(|_| ErrorCode::CorruptMessage)?)?;
         stored.set_max_timestamp(max_timestamp).update_crc();
 
         let mut logs = self.topics.lock().unwrap();
@@ -319,8 +321,8 @@ fn check_records(batch: &RecordBatch<'_>) -> Result<i64, ErrorCode> {
     let mut max_timestamp = -1;
     for (record, offset) in records.zip(0..) {
         let record = record.map_err(|_| ErrorCode::InvalidRecord)?;
-        // Kafka checks the offsets only in compressed batches.
-        if record.offset != offset && batch.compression() != Compression::None {
+        // Kafka overlooks this in an uncompressed batch, but a consumer that continues after a wrong offset misses records.
+        if record.offset != offset {
             return Err(ErrorCode::InvalidRecord);
         }
         max_timestamp = record.timestamp.max(max_timestamp);

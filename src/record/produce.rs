@@ -52,9 +52,10 @@ impl<'a> PartitionProduceData<'a> {
     ///
     /// 1. Read all records with [`records_with`](RecordBatch::records_with), and refuse the batch with
     ///    [`ErrorCode::InvalidRecord`] if that fails. A client can compute a right checksum over a wrong count or length,
-    ///    and then consumers stop or miss records. In a compressed batch, Kafka also requires consecutive offsets.
+    ///    and then consumers stop or miss records. The same holds if the offsets of the records are not 0, 1, 2 and so on.
     /// 2. Pass the highest timestamp of the records to [`set_max_timestamp`](super::RecordBatchMut::set_max_timestamp), since
-    ///    some clients leave it out, and call [`update_crc`](super::RecordBatchMut::update_crc).
+    ///    some clients leave it out, and call [`update_crc`](super::RecordBatchMut::update_crc). A client can also claim a
+    ///    log append time, so set the [timestamp type](super::Attributes::with_timestamp_type) before you read the records.
     /// 3. Give the batch its offset with [`set_base_offset`](super::RecordBatchMut::set_base_offset).
     ///
     /// # Errors

@@ -32,5 +32,5 @@ fn consume_reads_on_after_a_wrong_offset() {
 fn brokers_check_the_records_of_a_batch() {
     let topic = Topic::create("wrong-records", &[1], &[]);
     let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
-    super::batches::assert_records_are_checked(&brokers()[0], &topic.name, now);
+    super::batches::assert_records_are_checked(&brokers()[0], &topic.name, now, Ok(()));
 }

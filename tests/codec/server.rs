@@ -106,7 +106,12 @@ fn records_are_produced_and_consumed() {
 
 #[test]
 fn the_records_of_a_batch_are_checked() {
-    batches::assert_records_are_checked(&Server::start().address, "readings", 1_700_000_000_000);
+    batches::assert_records_are_checked(
+        &Server::start().address,
+        "readings",
+        1_700_000_000_000,
+        Err(ErrorCode::InvalidRecord),
+    );
 }
 
 #[test]

@@ -12,7 +12,9 @@ use kafka_codec::ErrorCode;
 use kafka_codec::api::describe_producers::*;
 use kafka_codec::api::init_producer_id::*;
 use kafka_codec::api::produce::*;
-use kafka_codec::record::{Batch, BatchHeader, Batches, Compression, RecordBatch, RecordBatchMut};
+use kafka_codec::record::{
+    Batch, BatchHeader, Batches, Compression, RecordBatch, RecordBatchMut, TimestampType,
+};
 use kafka_codec::{ApiKey, BatchFault, ErrorKind};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -134,20 +136,25 @@ fn write(
     let producer_id = batch.header().producer_id;
     let is_mapped = !batch.has_producer_id() || state.accepts_producer_id(producer_id);
     ensure(is_mapped, ErrorCode::InvalidProducerIdMapping)?;
+    check_header(&batch, &config)?;
+
+    // Brokers set the timestamp type and the highest timestamp, whatever the client sends. The log updates the checksum.
+    let mut bytes = batch.bytes().to_vec();
+    let mut copy = RecordBatchMut::decode(&mut bytes).expect("was checked");
+    copy.set_attributes(batch.attributes().with_timestamp_type(TimestampType::CreateTime));
+    let batch = copy.as_batch().expect("was checked");
     let times = config.timestamps(timestamp, state.settings().release);
     // Kafka before 2.4 calls a record without a key corrupt. Produce 7 is left out, since newer services also end there.
     let is_old = !state.apis.accepts(ApiKey::PRODUCE, 7) && call.version() < 7;
-    let max_timestamp = check(&batch, &config, &times, wrong).map_err(|error| match error {
-        ErrorCode::InvalidRecord if is_old && !wrong.is_empty() => ErrorCode::CorruptMessage,
-        error => error,
-    })?;
+    let max_timestamp =
+        check_records(&batch, &config, &times, wrong).map_err(|error| match error {
+            ErrorCode::InvalidRecord if is_old && !wrong.is_empty() => ErrorCode::CorruptMessage,
+            error => error,
+        })?;
     if let Some(known) = partition.producers().check(&batch.header())? {
         return Ok(Stored { header: known, log_append_time: known.max_timestamp, leader_epoch });
     }
-    // Brokers set this field, since some clients leave it out. The log updates the checksum.
-    let mut bytes = batch.bytes().to_vec();
-    let mut batch = RecordBatchMut::decode(&mut bytes).expect("was checked");
-    let batch = batch.set_max_timestamp(max_timestamp).as_batch().expect("was checked");
+    let batch = copy.set_max_timestamp(max_timestamp).as_batch().expect("was checked");
     let header = state.topics.append(&name, part.index, &batch, timestamp, &state.brokers);
     let log_append_time = if config.has_append_time { timestamp } else { -1 };
     Ok(Stored { header, log_append_time, leader_epoch })
@@ -245,14 +252,8 @@ fn only_batch(records: &[u8], version: i16) -> Result<RecordBatch<'_>> {
     }
 }
 
-/// Checks all but the sequence number. `times` has the allowed timestamps. Adds single wrong records to `wrong`.
-/// Returns the highest timestamp of the records.
-fn check(
-    batch: &RecordBatch,
-    config: &TopicConfig,
-    times: &RangeInclusive<i64>,
-    wrong: &mut Wrong,
-) -> Result<i64> {
+/// Checks the size, the checksum and the header of a batch, except for its sequence number.
+fn check_header(batch: &RecordBatch, config: &TopicConfig) -> Result {
     let header = batch.header();
     ensure(header.base_offset == 0, ErrorCode::InvalidRecord)?;
     ensure(batch.bytes().len() <= config.max_message_bytes, ErrorCode::MessageTooLarge)?;
@@ -261,8 +262,16 @@ fn check(
         && header.last_offset_delta == header.record_count - 1
         && !header.attributes.is_control()
         && (header.producer_id < 0 || header.base_sequence >= 0);
-    ensure(is_right, ErrorCode::InvalidRecord)?;
+    ensure(is_right, ErrorCode::InvalidRecord)
+}
 
+/// Checks the records, and returns their highest timestamp. `times` has the allowed ones. Adds single wrong records to `wrong`.
+fn check_records(
+    batch: &RecordBatch,
+    config: &TopicConfig,
+    times: &RangeInclusive<i64>,
+    wrong: &mut Wrong,
+) -> Result<i64> {
     let (mut index, mut has_wrong_time, mut max_timestamp) = (0, false, NO_TIMESTAMP);
     let mut has_wrong_offset = false;
     let read = for_each_record(batch, |record| {

@@ -2,7 +2,8 @@
 
 use kafka_codec::api::{fetch::*, produce::*};
 use kafka_codec::record::{
-    BATCH_HEADER_LEN, BatchOptions, Compression, Record, RecordBatch, RecordBatchMut, encode_batch,
+    BATCH_HEADER_LEN, BatchHeader, BatchOptions, Compression, Record, RecordBatch, RecordBatchMut,
+    TimestampType, encode_batch,
 };
 use kafka_codec::session::io::StdStream;
 use kafka_codec::{Connection, ErrorCode, Pinned, Records, compose, encode_to_vec};
@@ -10,8 +11,14 @@ use std::net::TcpStream;
 
 type Kafka<'b> = Connection<'b, StdStream<TcpStream>>;
 
-/// Sends batches to the leader of an empty topic. `now` is the broker's time.
-pub(crate) fn assert_records_are_checked(address: &str, topic: &str, now: i64) {
+/// Sends batches to the leader of an empty topic. `now` is the broker's time. `wrong_offset` is the expected result for an
+/// uncompressed batch with a wrong offset, which Kafka stores.
+pub(crate) fn assert_records_are_checked(
+    address: &str,
+    topic: &str,
+    now: i64,
+    wrong_offset: Result<(), ErrorCode>,
+) {
     let [incoming, outgoing] = &mut [[0; 4_096]; 2];
     let socket = StdStream::new(TcpStream::connect(address).unwrap());
     let kafka = &mut Connection::new(socket, "tests", incoming, outgoing);
@@ -21,11 +28,6 @@ pub(crate) fn assert_records_are_checked(address: &str, topic: &str, now: i64) {
         ..Record::default()
     });
     let right = encode_to_vec(|out| encode_batch(BatchOptions::default(), records, out)).unwrap();
-
-    // The first record has the offset 1.
-    let mut wrong = right.clone();
-    wrong[BATCH_HEADER_LEN + 3] = 2;
-    assert!(produce(kafka, topic, &sealed(&wrong, Compression::Gzip, |_| {})).is_err());
 
     let mut offset = 0;
     for codec in [Compression::None, Compression::Gzip] {
@@ -53,10 +55,29 @@ pub(crate) fn assert_records_are_checked(address: &str, topic: &str, now: i64) {
         for max_timestamp in [-1, 0, now + 1] {
             let batch = sealed(&right, codec, |batch| _ = batch.set_max_timestamp(max_timestamp));
             assert_eq!(produce(kafka, topic, &batch), Ok(offset));
-            assert_eq!(stored_max_timestamp(kafka, topic, offset), now, "{codec}, {max_timestamp}");
+            assert_eq!(
+                stored_header(kafka, topic, offset).max_timestamp,
+                now,
+                "{codec}, {max_timestamp}"
+            );
             offset += 3;
         }
+        // The topic decides where timestamps come from, whatever the producer claims.
+        let batch = sealed(&right, codec, |batch| {
+            let attributes = batch.as_batch().unwrap().attributes();
+            batch.set_attributes(attributes.with_timestamp_type(TimestampType::LogAppendTime));
+        });
+        assert_eq!(produce(kafka, topic, &batch), Ok(offset));
+        assert_eq!(stored_header(kafka, topic, offset).log_append_time(), None, "{codec}");
+        offset += 3;
     }
+
+    // The first record has the offset 1.
+    let mut wrong = right;
+    wrong[BATCH_HEADER_LEN + 3] = 2;
+    assert!(produce(kafka, topic, &sealed(&wrong, Compression::Gzip, |_| {})).is_err());
+    let result = produce(kafka, topic, &sealed(&wrong, Compression::None, |_| {}));
+    assert_eq!(result.map(drop), wrong_offset);
 }
 
 /// Compresses a batch, changes its header, and corrects its checksum.
@@ -85,7 +106,7 @@ fn produce(kafka: &mut Kafka<'_>, name: &str, batch: &[u8]) -> Result<i64, Error
     ErrorCode::check(partition.error_code).map(|()| partition.base_offset)
 }
 
-fn stored_max_timestamp(kafka: &mut Kafka<'_>, topic: &str, offset: i64) -> i64 {
+fn stored_header(kafka: &mut Kafka<'_>, topic: &str, offset: i64) -> BatchHeader {
     let topics = [compose!(FetchTopic { topic, partitions: [FetchPartition::new(0, offset)] })];
     let sent = kafka
         .send_pinned(Pinned::<FetchRequest<'_>, 6>::NEWEST, compose!(FetchRequest { topics }))
@@ -93,5 +114,5 @@ fn stored_max_timestamp(kafka: &mut Kafka<'_>, topic: &str, offset: i64) -> i64 
     let topic = kafka.receive(sent).unwrap().responses.get(0).unwrap();
     let batch = RecordBatch::decode(topic.partitions.get(0).unwrap().records.unwrap().0).unwrap();
     batch.verify_crc().unwrap();
-    batch.header().max_timestamp
+    batch.header()
 }

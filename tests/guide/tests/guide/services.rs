@@ -107,6 +107,7 @@ fn each_service_checks_the_records_of_a_batch() {
             &broker.address,
             "t",
             broker.cluster(Cluster::timestamp),
+            Ok(()),
         );
     }
 }
