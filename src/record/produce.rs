@@ -50,13 +50,14 @@ impl<'a> PartitionProduceData<'a> {
     /// the numbers in its header fit together. Before a server stores the batch, it has to add these steps, as the example
     /// `server` does:
     ///
-    /// 1. Read all records with [`records_with`](RecordBatch::records_with), and refuse the batch with
-    ///    [`ErrorCode::InvalidRecord`] if that fails. A client can compute a right checksum over a wrong count or length,
-    ///    and then consumers stop or miss records. The same holds if the offsets of the records are not 0, 1, 2 and so on.
-    /// 2. Pass the highest timestamp of the records to [`set_max_timestamp`](super::RecordBatchMut::set_max_timestamp), since
-    ///    some clients leave it out, and call [`update_crc`](super::RecordBatchMut::update_crc). A client can also claim a
-    ///    log append time, so set the [timestamp type](super::Attributes::with_timestamp_type) before you read the records.
-    /// 3. Give the batch its offset with [`set_base_offset`](super::RecordBatchMut::set_base_offset).
+    /// 1. In a copy of the batch, set the [timestamp type](super::Attributes::with_timestamp_type) to `CreateTime`. If a client
+    ///    claims a log append time, that would replace the timestamps of its records.
+    /// 2. Read the copy's records with [`records_with`](RecordBatch::records_with). Refuse the batch with
+    ///    [`ErrorCode::InvalidRecord`] if that fails, or if their offsets do not count up from 0. A client can compute a right
+    ///    checksum over a wrong count, length or offset, and then consumers stop or miss records.
+    /// 3. Pass the highest timestamp of the records to [`set_max_timestamp`](super::RecordBatchMut::set_max_timestamp), since
+    ///    some clients leave it out, and call [`update_crc`](super::RecordBatchMut::update_crc).
+    /// 4. Give the batch its offset with [`set_base_offset`](super::RecordBatchMut::set_base_offset).
     ///
     /// # Errors
     /// The error for the response: [`ErrorCode::CorruptMessage`] or [`ErrorCode::InvalidRecord`].
