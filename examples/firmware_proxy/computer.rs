@@ -161,6 +161,10 @@ impl Upstream for Tcp {
             error.kind().into()
         })
     }
+
+    fn shut_down(broker: &mut FromTokio<TcpStream>) -> bool {
+        sockets::shut_down(broker.inner()).is_ok()
+    }
 }
 
 /// Returns `true` if two hosts have an address in common.

@@ -6,6 +6,7 @@
 
 use socket2::SockRef;
 use std::io;
+use std::net::Shutdown;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 
@@ -29,6 +30,11 @@ pub(crate) async fn connect(host: &str, port: u16) -> io::Result<TcpStream> {
     // A small send buffer would also limit the bytes in flight, which a fast and distant link needs.
     limit_unsent(&broker, QUEUE_BYTES);
     Ok(broker)
+}
+
+/// Closes the sending side of a connection. The bytes in its queue are still sent.
+pub(crate) fn shut_down(stream: &TcpStream) -> io::Result<()> {
+    SockRef::from(stream).shutdown(Shutdown::Write)
 }
 
 /// Resets a connection once all responses have left, since a reset would discard them. After `limit_ms`, closes it instead.

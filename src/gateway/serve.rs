@@ -43,8 +43,8 @@ impl<const N: usize> Gateway<'_, N> {
     /// ApiVersions.
     ///
     /// After requests with acks 0, it asks for metadata, since the response proves that the broker has read them. It cannot
-    /// ask after a request that has passed only in part, or after a response that has stopped the gateway. It then gives
-    /// the transport two seconds to deliver them, which a slow link can exceed.
+    /// ask after a request that has passed only in part, or after a response that has stopped the gateway. It then calls
+    /// [`Upstream::shut_down`], and waits for the broker to close the connection.
     ///
     /// A read from `client` must be safe to cancel, as those of embassy-net, tokio and rustls are. [`Upstream::connect`]
     /// says what the broker's transport needs. If the future is dropped, close both connections.

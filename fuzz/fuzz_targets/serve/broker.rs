@@ -195,4 +195,8 @@ impl Upstream for Uplink<'_> {
         self.partial.clear();
         Ok(Socket::new(self.world, self))
     }
+
+    fn shut_down(connection: &mut Socket<'_, Self>) -> bool {
+        connection.shut_down()
+    }
 }

@@ -33,6 +33,8 @@ pub struct Socket<'a, P: Peer> {
     incoming: VecDeque<(u64, Segment)>,
     /// `true` if a write or a flush has failed or was cancelled.
     is_broken: bool,
+    /// `true` if the gateway has closed its sending side.
+    is_shut_down: bool,
 }
 
 impl<'a, P: Peer> Socket<'a, P> {
@@ -44,7 +46,15 @@ impl<'a, P: Peer> Socket<'a, P> {
             outgoing: [(world.now_ms(), Vec::new())].into(),
             incoming: VecDeque::new(),
             is_broken: false,
+            is_shut_down: false,
         }
+    }
+
+    /// Closes the sending side, unless this socket turns out to lack that ability. Returns `true` if it has.
+    pub fn shut_down(&mut self) -> bool {
+        assert!(!self.is_broken && self.unflushed.is_empty());
+        self.is_shut_down = self.world.choices.one_of([true, false]);
+        self.is_shut_down
     }
 
     /// Gives the peer the bytes that have arrived.
@@ -62,6 +72,9 @@ impl<'a, P: Peer> Socket<'a, P> {
         self.deliver();
         self.incoming
             .retain(|entry| !matches!(&entry.1, Segment::Bytes(bytes) if bytes.is_empty()));
+        if self.is_shut_down && self.outgoing.is_empty() && self.incoming.is_empty() {
+            return Poll::Ready(Ok(0));
+        }
         match self.incoming.front_mut().filter(|(at_ms, _)| self.world.has_reached(*at_ms)) {
             None => Poll::Pending,
             Some((_, Segment::Close)) => Poll::Ready(Ok(0)),
@@ -102,7 +115,7 @@ impl<P: Peer> Read for Socket<'_, P> {
 
 impl<P: Peer> Write for Socket<'_, P> {
     async fn write(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
-        assert!(!self.is_broken && !bytes.is_empty());
+        assert!(!self.is_broken && !self.is_shut_down && !bytes.is_empty());
         let len = bytes.len().min(self.world.choices.chunk());
         self.hinder().await?;
         self.unflushed.extend(&bytes[..len]);

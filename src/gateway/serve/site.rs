@@ -116,6 +116,19 @@ pub trait Upstream {
         host: &'a str,
         port: u16,
     ) -> impl Future<Output = core::result::Result<Self::Connection<'a>, ErrorKind>>;
+
+    /// Closes the sending side of a connection after the bytes that are unsent (TCP's FIN), and returns `true` if it has.
+    /// Reads have to keep working. With TLS, it is enough to do this to the socket below.
+    ///
+    /// `serve` calls this after a flush, if records with acks 0 may be on their way and it cannot ask the broker about
+    /// them. It then reads until the broker closes its side, which proves that the broker has read them, for at most
+    /// [`broker_ms`](Timeouts::broker_ms). By default, this does nothing and returns `false`. `serve` then waits for two
+    /// seconds, so **a slow link can lose those records.**
+    #[doc(alias("shutdown", "linger"))]
+    fn shut_down(connection: &mut Self::Connection<'_>) -> bool {
+        _ = connection;
+        false
+    }
 }
 
 /// The times in milliseconds after which [`serve`](crate::gateway::Gateway::serve) gives up. Each limits a wait for the
@@ -139,7 +152,8 @@ pub struct Timeouts {
     /// has closed its side. Defaults to 30 s.
     pub client_ms: u32,
     /// The time for a broker to take bytes, to continue a response, and to respond to Produce or to a request of the
-    /// gateway. Defaults to 90 s, since producers let a broker wait for its replicas for up to a minute.
+    /// gateway. It also limits the whole wait after [`Upstream::shut_down`]. Defaults to 90 s, since producers let a broker
+    /// wait for its replicas for up to a minute.
     pub broker_ms: u32,
     /// The time for a broker to respond to any other request. Defaults to 360 s, since JoinGroup can take five minutes.
     pub response_ms: u32,

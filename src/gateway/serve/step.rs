@@ -13,8 +13,8 @@ pub(super) enum Step {
     LogIn,
     /// Let other tasks run once.
     Yield,
-    /// Wait for this number of milliseconds.
-    Linger(u32),
+    /// Let the transport deliver the last requests, after which the gateway cannot ask for a response.
+    Linger,
     /// Drop the connection to the broker.
     Leave(Exit),
 }

@@ -12,11 +12,14 @@ use crate::session::io::pause;
 use core::future::pending;
 use embedded_io_async::{Error as _, ErrorKind, Read, Write};
 
+/// The time that a transport gets to deliver its last requests, if it cannot close its sending side.
+const LINGER_MS: u32 = 2_000;
+
 /// Connects to `address`, and serves the client with that connection.
-pub(super) async fn attempt<const N: usize, const B: usize>(
+pub(super) async fn attempt<const N: usize, const B: usize, U: Upstream>(
     relay: &mut Relay<'_, '_, N, B>,
     client: &mut (impl Read + Write),
-    upstream: &mut impl Upstream,
+    upstream: &mut U,
     site: &impl Site<B>,
     address: &Address,
 ) -> Exit {
@@ -36,15 +39,16 @@ pub(super) async fn attempt<const N: usize, const B: usize>(
             return Exit::Abandoned;
         }
     };
-    run(relay, client, &mut broker, site, address).await
+    run(relay, client, &mut broker, U::shut_down, site, address).await
 }
 
 /// Serves the client with one connection to a broker.
 // As a part of `attempt`, this would keep the connection from sharing its RAM with the handshake.
-async fn run<const N: usize, const B: usize>(
+async fn run<const N: usize, const B: usize, C: Read + Write>(
     relay: &mut Relay<'_, '_, N, B>,
     client: &mut (impl Read + Write),
-    broker: &mut (impl Read + Write),
+    broker: &mut C,
+    shut_down: impl Fn(&mut C) -> bool,
     site: &impl Site<B>,
     address: &Address,
 ) -> Exit {
@@ -79,7 +83,11 @@ async fn run<const N: usize, const B: usize>(
                 None => relay.lose_broker(End::Login(login::INVALID)),
             },
             Step::Yield => pause().await,
-            Step::Linger(ms) => site.sleep(ms).await,
+            Step::Linger if shut_down(broker) => {
+                let limit_ms = relay.limit_ms(Peer::Broker);
+                _ = race(drain(broker, &mut relay.gateway.responses), site.sleep(limit_ms)).await;
+            }
+            Step::Linger => site.sleep(LINGER_MS).await,
             Step::Leave(exit) => return exit,
         }
     }
@@ -94,6 +102,12 @@ async fn write_or_flush(io: &mut impl Write, bytes: &[u8]) -> Result<usize, Erro
         Ok(0) => Err(ErrorKind::WriteZero),
         result => result.map_err(|error| error.kind()),
     }
+}
+
+/// Reads to the end of the broker's stream, and drops the bytes. A broker reads no request while its response is stuck.
+async fn drain(broker: &mut impl Read, responses: &mut Pipe<'_>) {
+    responses.reset();
+    while let Ok(1..) = broker.read(responses.space()).await {}
 }
 
 /// The cause for which a wait ends without bytes of the broker.

@@ -9,8 +9,6 @@ use embedded_io_async::ErrorKind;
 /// The time for which the rest of a request comes before a response that is due. Without it, each gap in a large
 /// request would cost a round trip.
 const GLANCE_MS: u32 = 100;
-/// The time that a transport gets to deliver requests after which the gateway cannot ask for a response.
-const LINGER_MS: u32 = 2_000;
 
 impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     /// Returns the next step, or `None` if it has changed the state instead.
@@ -112,7 +110,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             None => from_client(Awaited::NextRequest, self.timeouts.idle_ms),
             Some(_) if self.delivery == Delivery::Unconfirmed && self.broker != Broker::Gone => {
                 self.delivery = Delivery::Confirmed;
-                Step::Linger(LINGER_MS)
+                Step::Linger
             }
             Some(_) => Step::Leave(self.exit()),
         }

@@ -47,6 +47,10 @@ pub(super) struct Cluster {
     pub(super) latency_ms: u64,
     /// The bytes that a connection carries to its broker in a millisecond, if that is limited.
     pub(super) rate: Option<usize>,
+    /// The same for a transport that takes all bytes at once, and queues them.
+    pub(super) queue_rate: Option<usize>,
+    /// `true` if the transport cannot close its sending side.
+    pub(super) lacks_shutdown: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -177,6 +181,8 @@ pub(super) struct Connection<'w> {
     /// The time at which the session ends, if the broker demands a login.
     session_end: u64,
     is_closed: bool,
+    /// The time at which the end of the gateway's stream arrives, once the gateway has closed its sending side.
+    end_at: Option<u64>,
     /// `true` if a read that needs all its bytes has begun and not ended.
     is_torn: bool,
     has_responded: bool,
@@ -201,9 +207,24 @@ impl<'w> Connection<'w> {
             arrived: Vec::new(),
             session_end: 0,
             is_closed: host == Host::Closing,
+            end_at: None,
             is_torn: false,
             has_responded: false,
         })
+    }
+
+    pub(super) fn shut_down(&mut self) -> bool {
+        assert!(self.unflushed.is_empty());
+        self.end_at = Some(self.arrival(0)).filter(|_| !self.world.cluster().lacks_shutdown);
+        self.end_at.is_some()
+    }
+
+    /// Returns the time at which `len` bytes arrive that are flushed now.
+    fn arrival(&self, len: usize) -> u64 {
+        let cluster = self.world.cluster();
+        let queued = self.outgoing.back().map_or(0, |(at, _)| *at);
+        let start = queued.max(self.world.now_ms() + cluster.latency_ms);
+        start + cluster.queue_rate.map_or(0, |rate| (len / rate) as u64)
     }
 
     /// Lets the broker handle the requests that have arrived.
@@ -219,6 +240,7 @@ impl<'w> Connection<'w> {
                 }
             }
         }
+        self.is_closed |= self.end_at.is_some_and(|at| self.world.has_reached(at));
     }
 
     fn handle(&mut self, request: &[u8], at: u64) {
@@ -335,6 +357,7 @@ impl Read for Connection<'_> {
 impl Write for Connection<'_> {
     async fn write(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
         assert!(!self.is_torn, "a read was cancelled while bytes were due");
+        assert!(self.end_at.is_none(), "the sending side is closed");
         let unread: usize = self.incoming.iter().map(|(_, bytes)| bytes.len()).sum();
         assert!(unread < 1_000, "a broker does not read while it writes a large response");
         let rate = self.world.cluster().rate;
@@ -351,8 +374,11 @@ impl Write for Connection<'_> {
     }
 
     async fn flush(&mut self) -> Result<(), ErrorKind> {
-        let arrival = self.world.now_ms() + self.world.cluster().latency_ms;
-        self.outgoing.push_back((arrival, std::mem::take(&mut self.unflushed)));
+        let bytes = std::mem::take(&mut self.unflushed);
+        let segment_len = self.world.cluster().queue_rate.map_or(usize::MAX, |_| 100);
+        for segment in bytes.chunks(segment_len) {
+            self.outgoing.push_back((self.arrival(segment.len()), segment.into()));
+        }
         Ok(())
     }
 }

@@ -6,6 +6,7 @@ mod example;
 
 use super::world::Socket;
 use super::*;
+use kafka_codec::schema::Role;
 
 fn world(round_trip_ms: u64, rate: Option<usize>) -> World {
     let world = World::new("b1", &[1]);
@@ -34,6 +35,53 @@ fn a_backlog_delays_no_response_for_long_and_keeps_the_link_busy() {
         assert!(waits.clone().all(|ms| ms < 2_500), "{:?}", Vec::from_iter(waits));
         let link_ms = (count * len / rate) as u64 + 3 * round_trip_ms;
         assert!(served.took_ms < link_ms * 21 / 20, "{} ms for {link_ms}", served.took_ms);
+    }
+}
+
+/// Serves 20 records of 500 bytes with acks 0, and then `last`, on a link that queues them and carries 1 KB/s. The client leaves
+/// after 1.5 s.
+fn serve_at_1_kb_a_second(world: &World, last: Vec<u8>) -> (End, usize, u64) {
+    world.cluster().queue_rate = Some(1);
+    let records = produce(9, 0, 0, &["plant.a"], 500).repeat(20);
+    let served = world.serve(FIRST, Client::sending([records, last]).leaving_at(1_500));
+    (served.end, world.take_stored().len(), served.took_ms)
+}
+
+fn partial_request() -> Vec<u8> {
+    produce(9, 0, 0, &["plant.a"], 9_000)[..5_000].to_vec()
+}
+
+#[test]
+fn records_with_acks_0_outlast_a_partial_request() {
+    for last in [partial_request(), produce(9, 0, 1, &["plant.a", "secret"], 9_000)] {
+        let (end, stored, took_ms) = serve_at_1_kb_a_second(&world(200, None), last);
+        assert!(matches!(end, End::Truncated | End::Stopped(_)), "{end}");
+        assert_eq!(stored, 20);
+        assert!(took_ms < 22_000, "{took_ms} ms");
+    }
+}
+
+#[test]
+fn records_with_acks_0_outlast_a_response_that_cannot_pass() {
+    for (lacks_shutdown, expected) in [(false, 20..=20), (true, 1..=6)] {
+        let world = world(200, None);
+        world.cluster().answers_acks_0 = true;
+        world.cluster().lacks_shutdown = lacks_shutdown;
+        let (end, stored, took_ms) = serve_at_1_kb_a_second(&world, Vec::new());
+        assert!(matches!(end, End::Stopped(stop) if stop.role == Role::Response), "{end}");
+        assert!(expected.contains(&stored), "{stored}");
+        assert!(took_ms < 14_000, "{took_ms} ms");
+    }
+}
+
+#[test]
+fn the_wait_for_the_last_records_has_a_limit() {
+    for (lacks_shutdown, limit_ms) in [(false, 5_000), (true, 2_000)] {
+        let mut world = world(200, None);
+        world.timeouts.broker_ms = 5_000;
+        world.cluster().lacks_shutdown = lacks_shutdown;
+        let (end, _, took_ms) = serve_at_1_kb_a_second(&world, partial_request());
+        assert_eq!((end, took_ms), (End::Truncated, 1_500 + limit_ms));
     }
 }
 

@@ -201,6 +201,10 @@ impl<'w> Upstream for &'w World {
     async fn connect(&mut self, host: &str, _: u16) -> Result<Connection<'w>, ErrorKind> {
         Connection::open(self, host).await
     }
+
+    fn shut_down(connection: &mut Connection<'w>) -> bool {
+        connection.shut_down()
+    }
 }
 
 /// The gateway's end of a client's connection.
