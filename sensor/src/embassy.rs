@@ -61,7 +61,8 @@ impl<'d> EmbassyTcp<'d> {
     /// Returns a modem with these socket buffers. It occupies one socket of the stack until it is dropped.
     ///
     /// Buffers of any size above 0 work, but each time that one fills costs a round trip. So give `outgoing` the size of the
-    /// sensor's buffer, and `incoming` 1,024 bytes or more.
+    /// sensor's buffer, and `incoming` 1,024 bytes or more. **Keep `outgoing` within 1,240 bytes** unless the driver reports an
+    /// MTU of at most 1,280, since smoltcp does not discover a path's MTU, and repeats a packet that is too long for ever.
     ///
     /// # Panics
     /// `embassy-net` panics if its `StackResources` have no free socket. DNS and DHCP take one each.

@@ -43,6 +43,9 @@ pub struct EmbassyTcp<'d> {
 impl<'d> EmbassyTcp<'d> {
     /// Returns a connector with these socket buffers. It occupies one socket of the stack until it is dropped.
     ///
+    /// **Keep `outgoing` within 1,240 bytes, or let the driver report an MTU of at most 1,280.** smoltcp does not discover a
+    /// path's MTU, so a connection hangs once a longer packet meets a cellular link or a tunnel that drops it.
+    ///
     /// # Panics
     /// `embassy-net` panics if its `StackResources` have no free socket. DNS and DHCP take one each.
     pub fn new(stack: Stack<'d>, incoming: &'d mut [u8], outgoing: &'d mut [u8]) -> Self {

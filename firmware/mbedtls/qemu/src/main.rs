@@ -20,7 +20,8 @@ use tinyrlibc as _;
 async fn main(spawner: Spawner) {
     static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new());
     static TCP_IN: ConstStaticCell<[u8; 4096]> = ConstStaticCell::new([0; _]);
-    static TCP_OUT: ConstStaticCell<[u8; 2048]> = ConstStaticCell::new([0; _]);
+    // With more, smoltcp can send packets that a path with an MTU of 1,280 drops, and then repeats them for ever.
+    static TCP_OUT: ConstStaticCell<[u8; 1240]> = ConstStaticCell::new([0; _]);
 
     heap::start();
     let (stack, random) = board::start(spawner);
