@@ -114,6 +114,7 @@ fn mechanism(Sasl { mechanism, username, password }: Sasl) -> String {
             "sasl::Scram::<sasl::{hash}>::new({username:?}, {password:?}, _random).keeping(_key)"
         )
     };
+    let is_scram = !matches!(mechanism, Mechanism::Plain);
     let value = match mechanism {
         Mechanism::Plain => {
             format!("sasl::Plain {{ username: {username:?}, password: {password:?} }}")
@@ -123,6 +124,7 @@ fn mechanism(Sasl { mechanism, username, password }: Sasl) -> String {
     };
     format!(
         "use kafka_codec::session::sasl;
+        pub const IS_SCRAM: bool = {is_scram};
         pub fn mechanism(_random: [u8; 15], _key: &core::cell::Cell<sasl::ScramKey>) -> impl sasl::Mechanism {{ {value} }}"
     )
 }

@@ -1,5 +1,6 @@
 //! The task of a socket, which has its client between the turns.
 
+use crate::cut::Cut;
 use crate::door::{Ends, sleep};
 use crate::request::{HEAD_LEN, Head, Next, Refusal, Request};
 use crate::settings::SOCKETS;
@@ -11,8 +12,6 @@ use embassy_time::{Duration, Instant, Timer};
 
 /// The size of each buffer of the socket. The local network's round trip is short, so this does not limit the speed.
 pub const BUFFER: usize = 512;
-/// The interval of TCP's keep-alive. A client that misses two has vanished, and loses its socket.
-const KEEP_ALIVE: Duration = Duration::from_secs(60);
 /// The time for a client to send the start of a request.
 const START_TIMEOUT_MS: u16 = 30_000;
 /// The time for which a busy client keeps its socket although others wait for one.
@@ -49,12 +48,11 @@ pub enum Outcome {
 pub async fn run(shared: &'static Shared, index: usize, buffers: &'static mut Buffers) {
     let [incoming, outgoing] = buffers;
     let mut socket = TcpSocket::new(shared.network, incoming, outgoing);
-    socket.set_keep_alive(Some(KEEP_ALIVE));
-    socket.set_timeout(Some(Duration::from_ticks(3 * KEEP_ALIVE.as_ticks())));
     loop {
         let ends = shared.door.accept(&mut socket).await;
         let stays_until = Instant::now() + MIN_STAY;
-        if shared.pool.borrow_mut().handle_arrival(*ends.address.ip()) {
+        let address = *ends.address.ip();
+        if shared.pool.borrow_mut().handle_arrival(address) {
             sleep(PENALTY_MS).await;
         }
         let mut client =
@@ -66,12 +64,13 @@ pub async fn run(shared: &'static Shared, index: usize, buffers: &'static mut Bu
                     shared.pool.borrow_mut().lend(index, client, request)
                 }
                 Either::First(Next::Refused(refusal)) => {
-                    log::client(*ends.address.ip(), &refusal);
+                    log::client(address, &refusal);
                     shared.pool.borrow_mut().monitor.handle_refusal();
                     break;
                 }
                 Either::First(Next::End) => break,
                 Either::Second(()) => {
+                    Cut::IdleSocketNeeded.log(Some(address));
                     outcome = Outcome::Reset;
                     break;
                 }
@@ -84,8 +83,12 @@ pub async fn run(shared: &'static Shared, index: usize, buffers: &'static mut Bu
                 && Instant::now() >= stays_until
                 && shared.door.try_make_room()
             {
+                Cut::BusySocketNeeded.log(Some(address));
                 break;
             }
+        }
+        if shared.door.has_vanished(ends) {
+            Cut::Vanished.log(Some(address));
         }
         shared.pool.borrow_mut().handle_departure(index);
         socket = client.socket;

@@ -23,7 +23,7 @@ pub async fn run(shared: &'static Shared, index: usize) {
     let clients = Clients { shared, index };
     let mut buffer = [0; 2_048];
     let mut memory = uplink::Memory::EMPTY;
-    let mut uplink = uplink::Uplink::new(shared, &mut memory).await;
+    let mut uplink = uplink::Uplink::new(shared, index, &mut memory).await;
     let mut gateway: Gateway<IN_FLIGHT> =
         Gateway::new(apis::find, settings::HOST, &mut buffer).only_topics(&settings::is_allowed);
     loop {

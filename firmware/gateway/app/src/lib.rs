@@ -6,12 +6,14 @@
 
 // `door` gives each client a socket, whose task in `client` reads the start of a `request`. It then lends the socket to the
 // `pool` for a `turn`. The `schedule` decides which `connection` serves that turn, and each connection reaches its broker
-// through an `uplink`. `monitor` tells the operator how all of that goes.
+// through an `uplink`. `interface` adapts the driver to a real network. `monitor` and `cut` tell the operator how all of that goes.
 
 mod apis;
 mod client;
 mod connection;
+mod cut;
 mod door;
+mod interface;
 mod log;
 mod monitor;
 mod pool;
@@ -33,6 +35,7 @@ use embassy_net::driver::Driver;
 use embassy_net::{Config, Runner, Stack, StackResources};
 use embassy_time::Timer;
 use firmware_basics::{Random, RngCore};
+use interface::{Interface, Neighbours};
 use kafka_codec::gateway::Brokers;
 use kafka_codec::schema::ApiSchema;
 use pool::Pool;
@@ -42,7 +45,7 @@ use static_cell::{ConstStaticCell, StaticCell};
 /// The gateway on a driver for Ethernet or Wi-Fi.
 pub struct Gateway<D: Driver> {
     shared: &'static Shared,
-    runner: Runner<'static, Guarded<'static, D, SOCKETS>>,
+    runner: Runner<'static, Interface<'static, Guarded<'static, D, SOCKETS>>>,
 }
 
 /// The state that all tasks share.
@@ -51,6 +54,8 @@ struct Shared {
     brokers: &'static RefCell<Brokers<'static, MAX_BROKERS>>,
     door: &'static Door<SOCKETS>,
     pool: &'static RefCell<Pool>,
+    neighbours: &'static Neighbours,
+    names: uplink::Names,
     #[cfg_attr(not(any(tls, sasl)), expect(dead_code))]
     random: RefCell<Random>,
     #[cfg(sasl)]
@@ -70,6 +75,7 @@ impl<D: Driver> Gateway<D> {
         static BROKERS: StaticCell<RefCell<Brokers<MAX_BROKERS>>> = StaticCell::new();
         static DOOR: StaticCell<Door<SOCKETS>> = StaticCell::new();
         static POOL: StaticCell<RefCell<Pool>> = StaticCell::new();
+        static NEIGHBOURS: StaticCell<Neighbours> = StaticCell::new();
         static SHARED: StaticCell<Shared> = StaticCell::new();
 
         let brokers =
@@ -78,13 +84,16 @@ impl<D: Driver> Gateway<D> {
         let pool = init(&POOL, || RefCell::new(Pool::new()));
         let mut random = firmware_basics::random(noise);
         let dhcp = Config::dhcpv4(Default::default());
-        let (network, runner) =
-            embassy_net::new(door.guard(driver), dhcp, RESOURCES.take(), random.next_u64());
+        let neighbours = init(&NEIGHBOURS, || Neighbours::new(driver.hardware_address()));
+        let driver = Interface::new(door.guard(driver), neighbours);
+        let (network, runner) = embassy_net::new(driver, dhcp, RESOURCES.take(), random.next_u64());
         let shared = init(&SHARED, || Shared {
             network,
             brokers,
             door,
             pool,
+            neighbours,
+            names: Default::default(),
             random: RefCell::new(random),
             #[cfg(sasl)]
             key: Default::default(),
@@ -112,11 +121,12 @@ impl<D: Driver> Gateway<D> {
         let ticks = async {
             loop {
                 Timer::after_millis(schedule::TICK).await;
+                self.shared.neighbours.configure(self.shared.network.config_v4().as_ref());
                 self.shared.pool.borrow_mut().tick(self.shared.door.is_anyone_overdue());
                 feed_watchdog();
             }
         };
-        // Each tick also polls the stack, which sets no timer of its own for changing to the next DNS server.
+        // Each tick also polls the stack, which sets no timer for changing to the next DNS server, and the interface.
         join(self.runner.run(), ticks).await.0
     }
 }
@@ -126,13 +136,21 @@ impl Shared {
     fn spawn(&'static self, spawner: Spawner) {
         static BUFFERS: ConstStaticCell<[client::Buffers; SOCKETS]> =
             ConstStaticCell::new([[[0; _]; _]; _]);
-        spawner.spawn(monitor::announce(self.network).unwrap());
+        spawner.spawn(monitor::announce(self.network, self.neighbours.mac()).unwrap());
         #[cfg(tls)]
         spawner.spawn(uplink::keep_time(self.network).unwrap());
         (0..CONNECTIONS).for_each(|index| spawner.spawn(connection::run(self, index).unwrap()));
         for (index, buffers) in BUFFERS.take().iter_mut().enumerate() {
             spawner.spawn(client::run(self, index, buffers).unwrap());
         }
+    }
+
+    /// Returns `true` if a login would have to derive SCRAM's key.
+    fn lacks_key(&self) -> bool {
+        #[cfg(sasl)]
+        return settings::IS_SCRAM && self.key.get().0 == [0; _];
+        #[cfg(not(sasl))]
+        false
     }
 
     /// Returns bytes for a nonce or a key.

@@ -1,21 +1,39 @@
-//! The log of the gateway. Clients retry many times a minute, so a warning is repeated only after a minute.
+//! The log of the gateway. Clients retry many times a minute, so a line about them is repeated only after a minute.
 
 use core::cell::RefCell;
 use core::fmt::{self, Write};
 use core::hash::Hasher;
 use core::net::Ipv4Addr;
 use embassy_sync::blocking_mutex::CriticalSectionMutex;
-use embassy_time::{Duration, Instant};
+use embassy_time::Instant;
 use embedded_io_async::{Error as _, ErrorKind as IoError};
 use fnv::FnvHasher;
-use heapless::HistoryBuf;
+use heapless::Vec;
 use kafka_codec::gateway::{End, Stop, StopReason};
 use kafka_codec::schema::Role;
 use kafka_codec::{Error, ErrorCode, ErrorKind, SessionFault};
 use kafka_edge::{Cause, TlsFault};
 
-/// The time for which a warning is not repeated.
-const QUIET: Duration = Duration::from_secs(60);
+/// The time for which a line is not repeated.
+const QUIET_MS: u32 = 60_000;
+/// The number of recent lines that are remembered.
+const MEMORY: usize = 32;
+
+#[derive(Clone, Copy)]
+pub enum Level {
+    Info,
+    Warn,
+}
+
+/// A line that has been logged.
+#[derive(Clone, Copy)]
+struct Line {
+    /// The hash of its text without the client.
+    hash: u32,
+    client: Option<Ipv4Addr>,
+    /// The low bits of its time.
+    at_ms: u32,
+}
 
 /// Logs the end of a connection to a broker, unless it is normal or its cause already has a warning.
 pub fn end(end: End) {
@@ -58,33 +76,59 @@ pub fn unreachable(host: &str, port: u16, cause: Cause) {
 
 /// Logs the fault of a client.
 pub fn client(address: Ipv4Addr, fault: &dyn fmt::Display) {
-    warn(format_args!("client {address}: {fault}"));
-}
-
-pub fn info(line: fmt::Arguments<'_>) {
-    #[cfg(not(target_os = "none"))]
-    ::log::info!("{line}");
-    #[cfg(target_os = "none")]
-    defmt::info!("{}", defmt::Display2Format(&line));
+    once_a_minute(Level::Warn, Some(address), format_args!("{fault}"));
 }
 
 pub fn warn(line: fmt::Arguments<'_>) {
-    /// The hashes and times of the last lines.
-    static RECENT: CriticalSectionMutex<RefCell<HistoryBuf<(u64, Instant), 16>>> =
-        CriticalSectionMutex::new(RefCell::new(HistoryBuf::new()));
-    let mut text = Text(FnvHasher::default());
-    _ = text.write_fmt(line);
-    let hash = text.0.finish();
-    RECENT.lock(|recent| {
+    once_a_minute(Level::Warn, None, line);
+}
+
+pub fn info(line: fmt::Arguments<'_>) {
+    write(Level::Info, line);
+}
+
+/// Logs a line unless it has been logged within a minute. If the log is crowded, it is logged for only one client.
+pub fn once_a_minute(level: Level, client: Option<Ipv4Addr>, text: fmt::Arguments<'_>) {
+    static RECENT: CriticalSectionMutex<RefCell<Vec<Line, MEMORY>>> =
+        CriticalSectionMutex::new(RefCell::new(Vec::new()));
+    let new = Line { hash: hash(text), client, at_ms: Instant::now().as_millis() as u32 };
+    let is_new = RECENT.lock(|recent| {
         let mut recent = recent.borrow_mut();
-        if !recent.iter().any(|(other, time)| *other == hash && time.elapsed() < QUIET) {
-            recent.write((hash, Instant::now()));
-            #[cfg(not(target_os = "none"))]
-            ::log::warn!("{line}");
-            #[cfg(target_os = "none")]
-            defmt::warn!("{}", defmt::Display2Format(&line));
+        recent.retain(|line| new.at_ms.wrapping_sub(line.at_ms) < QUIET_MS);
+        let is_crowded = recent.len() >= MEMORY / 2;
+        if recent.iter().any(|line| line.hash == new.hash && (line.client == client || is_crowded))
+        {
+            return false;
         }
+        if recent.is_full() {
+            recent.remove(0);
+        }
+        recent.push(new).is_ok()
     });
+    match client {
+        _ if !is_new => {}
+        Some(address) => write(level, format_args!("client {address}: {text}")),
+        None => write(level, text),
+    }
+}
+
+fn write(level: Level, line: fmt::Arguments<'_>) {
+    #[cfg(not(target_os = "none"))]
+    match level {
+        Level::Info => ::log::info!("{line}"),
+        Level::Warn => ::log::warn!("{line}"),
+    }
+    #[cfg(target_os = "none")]
+    match level {
+        Level::Info => defmt::info!("{}", defmt::Display2Format(&line)),
+        Level::Warn => defmt::warn!("{}", defmt::Display2Format(&line)),
+    }
+}
+
+pub fn hash(text: fmt::Arguments<'_>) -> u32 {
+    let mut hasher = Text(FnvHasher::default());
+    _ = hasher.write_fmt(text);
+    hasher.0.finish() as u32
 }
 
 /// Hashes the text that is written to it.

@@ -3,8 +3,10 @@
 use crate::log;
 use crate::schedule::{Ms, Schedule};
 use crate::settings::{CONNECTIONS, FIRST_PORT, HOST, SOCKETS};
+use core::net::Ipv4Addr;
 use embassy_net::Stack;
 use embassy_time::Timer;
+use smoltcp::wire::EthernetAddress;
 
 const STATUS_INTERVAL: Ms = 60_000;
 /// The silence that suggests an outage. A handshake and a login on a satellite link take less.
@@ -13,6 +15,8 @@ const OUTAGE: Ms = 20_000;
 const LONG_QUEUE: usize = 4 * CONNECTIONS;
 /// The time within which a response shows that clients do not just wait for the uplink.
 const RECENTLY: Ms = 1_000;
+/// The start of the MACs that QEMU gives. It forwards ports, so clients reach the gateway at an address of the computer.
+const QEMU: [u8; 3] = [0x52, 0x54, 0];
 
 pub struct Monitor {
     /// The number of sockets with a client.
@@ -24,16 +28,39 @@ pub struct Monitor {
     response_bytes: u64,
     refusals: u64,
     unserved_clients: u64,
+    handshakes: u64,
+    /// A bit for the port of each broker that clients have used since the last status.
+    brokers: u64,
+    /// The number of connections that have gone to another broker since the last status.
+    moves: usize,
 }
 
-/// Logs when the network is up.
+/// Logs each address that the gateway gets, and warns while `host` sends clients elsewhere.
 #[embassy_executor::task]
-pub async fn announce(network: Stack<'static>) {
-    // `wait_config_up` has room for one task, which the board may need.
-    while !network.is_config_up() {
+pub async fn announce(network: Stack<'static>, mac: EthernetAddress) {
+    let host = HOST.parse::<Ipv4Addr>().ok().filter(|_| !mac.0.starts_with(&QEMU));
+    let mut last = None;
+    loop {
+        if let Some(subnet) = network.config_v4().map(|config| config.address) {
+            if last != Some(subnet) {
+                let [a, b, c, d, e, f] = mac.0;
+                log::info(format_args!(
+                    "the gateway has the address {subnet} and the MAC {a:02x}:{b:02x}:{c:02x}:{d:02x}:{e:02x}:{f:02x}"
+                ));
+            }
+            if last.replace(subnet).is_none() {
+                log::info(format_args!("clients can connect to {HOST}:{FIRST_PORT}"));
+            }
+            let own = subnet.address();
+            if host.is_some_and(|host| host != own) {
+                log::warn(format_args!(
+                    "`host` is {HOST}, but the gateway has {own}; correct `host` or the DHCP reservation, unless that address leads here"
+                ));
+            }
+        }
+        // `wait_config_up` has room for one task, which the board may need.
         Timer::after_millis(100).await;
     }
-    log::info(format_args!("clients can connect to {HOST}:{FIRST_PORT}"));
 }
 
 impl Monitor {
@@ -46,7 +73,26 @@ impl Monitor {
             response_bytes: 0,
             refusals: 0,
             unserved_clients: 0,
+            handshakes: 0,
+            brokers: 0,
+            moves: 0,
         }
+    }
+
+    pub fn handle_request(&mut self, port: u16) {
+        // The build allows at most 64 brokers.
+        if let Some(broker) = (port - FIRST_PORT).checked_sub(1) {
+            self.brokers |= 1 << broker;
+        }
+    }
+
+    /// Counts a TCP connection to a broker, whatever becomes of its TLS handshake and its login.
+    pub fn handle_handshake(&mut self) {
+        self.handshakes += 1;
+    }
+
+    pub fn handle_move(&mut self) {
+        self.moves += 1;
     }
 
     pub fn handle_request_bytes(&mut self, len: usize) {
@@ -81,7 +127,9 @@ impl Monitor {
         let quiet = schedule.now() - self.responded_at;
         if quiet.min(schedule.longest_silence()) >= OUTAGE {
             self.is_uplink_down = true;
-            log::warn(format_args!("no broker responds; the uplink may be down"));
+            log::warn(format_args!(
+                "no broker responds; the uplink may be down, or a router has forgotten the connections"
+            ));
         }
         if lacks_sockets && quiet <= RECENTLY {
             log::warn(format_args!(
@@ -100,9 +148,15 @@ impl Monitor {
                     "many clients wait for a turn; raise `connections`, unless the link is full"
                 ));
             }
+            let brokers = core::mem::take(&mut self.brokers).count_ones() as usize;
+            if core::mem::take(&mut self.moves) > CONNECTIONS && brokers >= CONNECTIONS {
+                log::warn(format_args!(
+                    "connections keep changing brokers, which costs handshakes; raise `connections` above {brokers}"
+                ));
+            }
             log::info(format_args!(
                 "clients: {} of {SOCKETS}, waiting: {}, connections: {} of {CONNECTIONS}, bytes sent: {}, bytes received: {}, \
-                requests refused: {}, clients turned away: {}",
+                requests refused: {}, clients turned away: {}, handshakes: {}",
                 self.clients,
                 schedule.waiting(),
                 schedule.open(),
@@ -110,6 +164,7 @@ impl Monitor {
                 self.response_bytes,
                 self.refusals,
                 self.unserved_clients,
+                self.handshakes,
             ));
         }
     }

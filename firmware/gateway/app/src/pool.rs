@@ -1,6 +1,7 @@
 //! Holds the sockets that clients have lent for their turns, and carries out the schedule's decisions.
 
 use crate::client::{Client, Outcome, PENALTY_MS};
+use crate::cut::Cut;
 use crate::log;
 use crate::monitor::Monitor;
 use crate::request::Request;
@@ -11,7 +12,6 @@ use core::net::Ipv4Addr;
 use core::task::{Context, Poll, ready};
 use embassy_net::tcp;
 use embassy_sync::waitqueue::WakerRegistration;
-use embedded_io_async::ErrorKind;
 use kafka_codec::gateway::{End, Stop};
 use kafka_codec::schema::Role;
 use kafka_codec::{Event, Value};
@@ -29,6 +29,9 @@ pub struct Pool {
     wakers: [WakerRegistration; CONNECTIONS],
     /// The address of the last client that has cost a connection, and the time of that.
     offender: Option<(Ipv4Addr, Ms)>,
+    /// `true` while connections open one at a time. Each would otherwise derive SCRAM's key, which can take many seconds, and
+    /// would spend a handshake on the list of brokers.
+    is_starting: bool,
 }
 
 /// The place for the turn of one socket.
@@ -49,6 +52,7 @@ impl Pool {
             probes: [None; _],
             wakers: [const { WakerRegistration::new() }; _],
             offender: None,
+            is_starting: false,
         }
     }
 
@@ -60,7 +64,7 @@ impl Pool {
                 && self.schedule.is_overdue(client)
             {
                 self.schedule.handle_departure(client);
-                loan.finish(Outcome::Reset);
+                loan.turn_away(Cut::Abandoned);
             }
         }
         self.schedule.handle_tick();
@@ -90,6 +94,7 @@ impl Pool {
             client.ends.port,
             request.kind,
         );
+        self.monitor.handle_request(client.ends.port);
         self.loans[index].turn = Some(Turn::new(client, request));
         self.wake_connections();
     }
@@ -119,7 +124,23 @@ impl Pool {
     pub fn poll_wanted(&mut self, index: usize) -> Poll<u16> {
         // No client takes part in the handshake, so none can cancel it by timing out.
         self.probes[index] = Some(PROBE);
+        if self.is_starting && self.schedule.opening() > 0 {
+            return Poll::Pending;
+        }
         self.schedule.begin_opening(index).map_or(Poll::Pending, Poll::Ready)
+    }
+
+    /// Takes an attempt to connect to a broker. `lacks_key` is `true` if its login will have to derive SCRAM's key.
+    pub fn handle_attempt(&mut self, lacks_key: bool) {
+        self.is_starting = lacks_key;
+    }
+
+    /// Takes bytes from the socket of a connection. TLS and the filter can keep them from the client for long.
+    pub fn handle_broker_bytes(&mut self, index: usize, len: usize) {
+        if let Some(turn) = self.turn(index) {
+            turn.handle_broker_bytes(len);
+            self.schedule.handle_progress(index);
+        }
     }
 
     pub fn awaits_backlog(&mut self, index: usize) -> bool {
@@ -179,11 +200,14 @@ impl Pool {
         self.probes[index] = None;
         let do_others_wait = self.schedule.waiting() > 0;
         match (self.schedule.state(index), self.turn(index)) {
-            (State::Opening, _) => self.schedule.handle_idle(index),
+            (State::Opening, _) => {
+                self.is_starting = false;
+                self.schedule.handle_idle(index);
+            }
             (State::Serving { client, .. }, Some(turn)) => match turn.delivery {
                 Delivery::NotBegun => {}
                 Delivery::Acknowledged | Delivery::Confirming => {
-                    let outcome = turn.outcome();
+                    let outcome = turn.finish();
                     self.loans[client].finish(outcome);
                     self.schedule.handle_idle(index);
                 }
@@ -206,17 +230,23 @@ impl Pool {
     pub fn poll_cut(&mut self, index: usize) -> Poll<()> {
         // A router forgets its connections in an outage, so each one would later cost a client its timeout.
         if self.monitor.is_uplink_down && self.schedule.state(index) == State::Idle {
+            Cut::Outage.log(None);
             return Poll::Ready(());
         }
         if let Some(awaited) = self.turn(index).map(|turn| turn.awaited()) {
             self.schedule.handle_wait(index, awaited);
         }
         match (self.schedule.verdict(index), self.turn(index)) {
-            (Verdict::DropConnection, _) => return Poll::Ready(()),
-            (Verdict::DropClient, Some(turn)) => {
-                turn.client.socket.abort();
-                let address = *turn.client.ends.address.ip();
-                self.blame(address, End::Client(ErrorKind::TimedOut));
+            (Verdict::DropConnection(reason), turn) => {
+                reason.log(turn.map(|turn| turn.address()));
+                if reason == Cut::Moved {
+                    self.monitor.handle_move();
+                }
+                return Poll::Ready(());
+            }
+            (Verdict::DropClient(reason), Some(turn)) => {
+                turn.cut(reason);
+                self.offender = Some((turn.address(), self.schedule.now()));
             }
             _ => {}
         }
@@ -226,7 +256,7 @@ impl Pool {
     /// Takes the end of a connection, with its cause unless it was dropped.
     pub fn handle_end(&mut self, index: usize, end: Option<End>) {
         let state = self.schedule.state(index);
-        let turn = self.turn(index).map(|turn| (*turn.client.ends.address.ip(), turn.delivery));
+        let turn = self.turn(index).map(|turn| (turn.address(), turn.delivery, turn.is_cut()));
         let outcome = match (end, turn) {
             (
                 Some(
@@ -234,15 +264,25 @@ impl Pool {
                     | End::Truncated
                     | End::Stopped(Stop { role: Role::Request, .. })),
                 ),
-                Some((address, _)),
+                Some((address, _, is_cut)),
             ) => {
-                self.blame(address, end);
+                // The reset of a client that the gateway has cut is not the cause.
+                if !is_cut {
+                    log::client(address, &end);
+                }
+                self.offender = Some((address, self.schedule.now()));
+                if let End::Stopped(_) = end {
+                    self.monitor.handle_refusal();
+                }
                 Outcome::Close
             }
-            (Some(End::Idle), _) => Outcome::Stay,
+            (Some(End::Idle), _) => {
+                Cut::Unused.log(None);
+                Outcome::Stay
+            }
             _ => {
                 end.into_iter().for_each(log::end);
-                if let Some((_, Delivery::NotBegun)) = turn {
+                if let Some((_, Delivery::NotBegun, _)) = turn {
                     Outcome::Stay
                 } else {
                     Outcome::Reset
@@ -253,21 +293,13 @@ impl Pool {
             self.loans[client].finish(outcome);
         }
         self.schedule.handle_end(index, |client| {
-            self.loans[client].finish(Outcome::Reset);
+            self.loans[client].turn_away(Cut::Unserved);
             self.monitor.handle_unserved_client();
         });
         if matches!(end, Some(End::Unreachable(_))) && self.schedule.open() == 0 {
             self.monitor.handle_outage();
         }
         self.wake_connections();
-    }
-
-    fn blame(&mut self, address: Ipv4Addr, end: End) {
-        log::client(address, &end);
-        self.offender = Some((address, self.schedule.now()));
-        if let End::Stopped(_) = end {
-            self.monitor.handle_refusal();
-        }
     }
 
     fn turn(&mut self, index: usize) -> Option<&mut Turn> {
@@ -277,6 +309,12 @@ impl Pool {
 }
 
 impl Loan {
+    /// Resets a client whose turn has not begun.
+    fn turn_away(&mut self, reason: Cut) {
+        reason.log(self.turn.as_ref().map(Turn::address));
+        self.finish(Outcome::Reset);
+    }
+
     fn finish(&mut self, outcome: Outcome) {
         self.outcome = Some(outcome);
         self.waker.wake();

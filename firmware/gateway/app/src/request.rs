@@ -81,6 +81,11 @@ impl Head {
 }
 
 impl Request {
+    pub const fn api(&self) -> ApiKey {
+        let [.., high, low] = self.head;
+        ApiKey(i16::from_be_bytes([high, low]))
+    }
+
     fn parse(head: [u8; HEAD_LEN]) -> Result<Self, Refusal> {
         let [size @ .., high, low] = head;
         if let [0x16, 3, ..] = size {

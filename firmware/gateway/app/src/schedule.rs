@@ -3,7 +3,7 @@
 //! 1. Clients get their turns in the order of their requests.
 //! 2. No [kind](Kind) of request that can take long has all connections, and an address has a [share] of them.
 //! 3. A port gets a connection at once if it has none that will be free soon, and a further one if its clients wait.
-//! 4. Within its share, a turn is cut short only if it stands still while another client is overdue.
+//! 4. Within its share, a turn is cut short only if it stands still, and either another client is overdue or its own has left.
 //!
 //! ```text
 //! Closed ─▶ Wanted ─▶ Opening ─▶ Idle ◀─▶ Serving      When a connection ends, it becomes Closed unless it is Wanted.
@@ -15,6 +15,7 @@ mod share;
 #[cfg(test)]
 mod tests;
 
+use crate::cut::Cut;
 use crate::request::Kind;
 use core::net::Ipv4Addr;
 use demand::Demand;
@@ -96,6 +97,8 @@ pub enum Awaited {
     Broker,
     /// A Fetch lets the broker wait for records for longer than [`OVERDUE`].
     Records,
+    /// The client of such a Fetch has left.
+    UnwantedRecords,
     /// The broker owes a response to a client that has left.
     UnwantedResponse,
 }
@@ -103,8 +106,8 @@ pub enum Awaited {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Verdict {
     Continue,
-    DropClient,
-    DropConnection,
+    DropClient(Cut),
+    DropConnection(Cut),
 }
 
 impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
@@ -152,7 +155,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
 
     /// Returns the port of a connection that is wanted and can open now, and counts it as opening.
     pub fn begin_opening(&mut self, index: usize) -> Option<u16> {
-        if N > MAX_OPENING && self.count(|it| it.state == State::Opening) == MAX_OPENING {
+        if N > MAX_OPENING && self.opening() == MAX_OPENING {
             return None;
         }
         let connection = &mut self.connections[index];
@@ -203,20 +206,27 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
     pub fn verdict(&self, index: usize) -> Verdict {
         let (kind, awaited) = match self.state(index) {
             State::Serving { kind, awaited, .. } => (kind, awaited),
-            State::Wanted => return Verdict::DropConnection,
+            State::Wanted => return Verdict::DropConnection(Cut::Moved),
             State::Closed | State::Opening | State::Idle => return Verdict::Continue,
         };
-        let (limit, verdict) = match awaited {
-            Awaited::Client if self.exceeds_share(index) => return Verdict::DropClient,
-            _ if self.exceeds_share(index) => return Verdict::DropConnection,
-            Awaited::Client => (OVERDUE, Verdict::DropClient),
-            Awaited::Records => (OVERDUE, Verdict::DropConnection),
-            Awaited::UnwantedResponse => (SILENCE, Verdict::DropConnection),
-            Awaited::Broker if kind != Kind::Join => (BROKER_TIMEOUT, Verdict::DropConnection),
-            Awaited::Broker => return Verdict::Continue,
-        };
-        let stands_still = self.now - self.connections[index].active_at >= limit;
-        if stands_still && self.is_anyone_overdue() { verdict } else { Verdict::Continue }
+        let silence = self.now - self.connections[index].active_at;
+        let hinders = |limit| silence >= limit && self.is_anyone_overdue();
+        match awaited {
+            Awaited::Client if self.exceeds_share(index) => Verdict::DropClient(Cut::Share),
+            _ if self.exceeds_share(index) => Verdict::DropConnection(Cut::Share),
+            Awaited::Client if hinders(OVERDUE) => Verdict::DropClient(Cut::Stalled),
+            Awaited::Records | Awaited::UnwantedRecords if hinders(OVERDUE) => {
+                Verdict::DropConnection(Cut::LongPoll)
+            }
+            // Even with nobody overdue, a connection that a router has forgotten makes the others change brokers all the time.
+            Awaited::UnwantedRecords | Awaited::UnwantedResponse if silence >= SILENCE => {
+                Verdict::DropConnection(Cut::Unwanted)
+            }
+            Awaited::Broker if kind != Kind::Join && hinders(BROKER_TIMEOUT) => {
+                Verdict::DropConnection(Cut::SilentBroker)
+            }
+            _ => Verdict::Continue,
+        }
     }
 
     pub const fn now(&self) -> Ms {
@@ -240,6 +250,11 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
     /// Returns the number of open connections.
     pub fn open(&self) -> usize {
         self.count(|it| matches!(it.state, State::Idle | State::Serving { .. }))
+    }
+
+    /// Returns the number of connections that are opening.
+    pub fn opening(&self) -> usize {
+        self.count(|it| it.state == State::Opening)
     }
 
     /// Returns `true` if there are too few connections to let each Fetch wait at its broker.

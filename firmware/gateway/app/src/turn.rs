@@ -4,9 +4,12 @@
 //! another client.
 
 use crate::client::{BUFFER, Client, Outcome};
+use crate::cut::Cut;
+use crate::log;
 use crate::request::{HEAD_LEN, Head, Kind, Next, Request};
 use crate::schedule::{Awaited, Ms, OVERDUE};
 use crate::uplink::WINDOW;
+use core::net::Ipv4Addr;
 use core::pin::pin;
 use core::task::{Context, Poll, ready};
 use embassy_net::tcp::{self, State};
@@ -34,6 +37,10 @@ pub struct Turn {
     credit: usize,
     /// The number of bytes of responses that have found the client gone.
     discarded: usize,
+    /// The number of bytes that the broker has sent, before the filter.
+    received: usize,
+    /// `true` if the gateway has reset the client.
+    is_cut: bool,
     /// `true` if the socket has been so full that the client may have more requests ready.
     has_backlog: bool,
     pub delivery: Delivery,
@@ -75,6 +82,8 @@ impl Turn {
             taken: 0,
             credit: MAX_TURN_BYTES,
             discarded: 0,
+            received: 0,
+            is_cut: false,
             has_backlog: false,
             delivery: Delivery::NotBegun,
             wait: Wait::None,
@@ -185,6 +194,34 @@ impl Turn {
         })
     }
 
+    /// Counts bytes of the broker, and warns if they belong to a response that has taken too long for its client.
+    pub fn handle_broker_bytes(&mut self, len: usize) {
+        self.received = self.received.saturating_add(len);
+        let is_long = self.received > WINDOW && self.request.kind != Kind::Produce;
+        if is_long && self.has_client_left() && !self.is_cut {
+            let api = self.request.api();
+            let text = format_args!(
+                "it has left during a long {api} response; its timeout may be too short for this link"
+            );
+            log::client(self.address(), &text);
+        }
+    }
+
+    /// Resets the client, and logs why. The turn still ends only when its connection is ready for another client.
+    pub fn cut(&mut self, reason: Cut) {
+        self.client.socket.abort();
+        self.is_cut = true;
+        reason.log(Some(self.address()));
+    }
+
+    pub const fn is_cut(&self) -> bool {
+        self.is_cut
+    }
+
+    pub const fn address(&self) -> Ipv4Addr {
+        *self.client.ends.address.ip()
+    }
+
     /// Takes a field of a request or a response, and returns its new value if it gets one.
     pub fn inspect(
         &mut self,
@@ -223,11 +260,14 @@ impl Turn {
         None
     }
 
-    /// Returns what happens to the client after a complete turn.
-    pub fn outcome(&self) -> Outcome {
+    /// Ends a complete turn, and returns what happens to the client.
+    pub fn finish(&self) -> Outcome {
         match (self.request.kind, self.delivery) {
             // Java keeps its socket when its broker gets another port, and would then ask the wrong broker for ever.
-            _ if self.is_misdirected => Outcome::Close,
+            _ if self.is_misdirected => {
+                Cut::Misdirected.log(Some(self.address()));
+                Outcome::Close
+            }
             // A client that leaves after its work, and not while it gets ready, makes progress however few sockets there are.
             // With acks 0, it would lose the records that it sends next.
             (Kind::Produce | Kind::Upload | Kind::Fetch, Delivery::Acknowledged) => {
@@ -243,6 +283,7 @@ impl Turn {
         let owes_bytes = is_within_request && socket.may_recv() && !socket.can_recv();
         match self.delivery {
             _ if owes_bytes || socket.may_send() && !socket.can_send() => Awaited::Client,
+            _ if self.wait == Wait::AtBroker && self.has_client_left() => Awaited::UnwantedRecords,
             _ if self.wait == Wait::AtBroker => Awaited::Records,
             Delivery::Acknowledged if self.has_client_left() => Awaited::UnwantedResponse,
             _ => Awaited::Broker,

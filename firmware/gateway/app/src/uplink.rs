@@ -1,58 +1,79 @@
 //! The connections to the brokers: TCP, and TLS around it if the settings ask for that.
 
+mod names;
+mod tcp;
 #[cfg(tls)]
 mod tls;
 
+pub use names::Names;
 #[cfg(tls)]
 pub use tls::keep_time;
 
 use crate::{Shared, log};
+use core::cell::Cell;
 use core::pin::Pin;
 use core::task::{Context, Poll};
-use embedded_io_async::{Error, ErrorKind};
+use embassy_net::tcp::TcpSocket;
+use embedded_io_async::{Error, ErrorKind, ErrorType, Read, Write};
 use kafka_codec::gateway::Upstream;
-use kafka_edge::{Cause, Connect, EmbassyTcp};
+use kafka_edge::{Cause, Connect};
+use tcp::Tcp;
 
 /// The size of each buffer of the socket. A connection moves at most this number of bytes in a round trip to the broker.
 pub const WINDOW: usize = 4_096;
 
 /// Lets the gateway use a connector of `kafka-edge`, and logs why a broker cannot be reached.
-pub struct Uplink<'m>(Connector<'m>);
+pub struct Uplink<'m> {
+    shared: &'static Shared,
+    connector: Connector<'m>,
+    is_shut_down: &'m Cell<bool>,
+}
+
+/// A connection of an [`Uplink`].
+pub struct Connection<'m, T> {
+    transport: T,
+    /// The flag that makes the [`Tcp`] below the transport close its sending side.
+    is_shut_down: &'m Cell<bool>,
+}
 
 #[cfg(tls)]
-type Connector<'m> = tls::Tls<'m, EmbassyTcp<'m>>;
+type Connector<'m> = tls::Tls<'m, Tcp<'m>>;
 #[cfg(not(tls))]
-type Connector<'m> = EmbassyTcp<'m>;
+type Connector<'m> = Tcp<'m>;
 
 type ConnectError = <Connector<'static> as Connect>::Error;
 
 /// The buffers of an [`Uplink`].
 pub struct Memory {
     tcp: [[u8; WINDOW]; 2],
+    is_shut_down: bool,
     #[cfg(tls)]
     tls: tls::Memory,
 }
 
 impl<'m> Uplink<'m> {
-    pub async fn new(shared: &Shared, memory: &'m mut Memory) -> Self {
+    /// Returns the uplink of the pool's connection with this index.
+    pub async fn new(shared: &'static Shared, index: usize, memory: &'m mut Memory) -> Self {
         #[cfg(tls)]
         tls::wait_for_time().await;
         let [incoming, outgoing] = &mut memory.tcp;
-        let connector = EmbassyTcp::new(shared.network, incoming, outgoing);
+        let is_shut_down = Cell::from_mut(&mut memory.is_shut_down);
+        let socket = TcpSocket::new(shared.network, incoming, outgoing);
+        let connector = Tcp::new(shared, index, socket, is_shut_down);
         #[cfg(tls)]
         let connector = tls::around(connector, shared, &mut memory.tls);
-        Self(connector)
+        Self { shared, connector, is_shut_down }
     }
 
     /// Finishes closing the last connection.
     pub fn close(&mut self) -> impl Future<Output = ()> {
-        self.0.close()
+        self.connector.close()
     }
 }
 
 impl<'m> Upstream for Uplink<'m> {
     type Connection<'a>
-        = <Connector<'m> as Connect>::Connection<'a>
+        = Connection<'a, <Connector<'m> as Connect>::Connection<'a>>
     where
         Self: 'a;
 
@@ -62,9 +83,40 @@ impl<'m> Upstream for Uplink<'m> {
         port: u16,
     ) -> impl Future<Output = Result<Self::Connection<'a>, ErrorKind>> {
         #[cfg(tls)]
-        tls::set_time(&mut self.0);
-        let outcome = Outcome { host, port, failure: Some(Cause::TimedOut) };
-        Attempt { connect: self.0.connect(host, port), outcome }
+        tls::set_time(&mut self.connector);
+        self.shared.pool.borrow_mut().handle_attempt(self.shared.lacks_key());
+        let outcome =
+            Outcome { names: &self.shared.names, host, port, failure: Some(Cause::TimedOut) };
+        Attempt {
+            connect: self.connector.connect(host, port),
+            outcome,
+            is_shut_down: self.is_shut_down,
+        }
+    }
+
+    fn shut_down(connection: &mut Self::Connection<'_>) -> bool {
+        connection.is_shut_down.set(true);
+        true
+    }
+}
+
+impl<T: ErrorType> ErrorType for Connection<'_, T> {
+    type Error = T::Error;
+}
+
+impl<T: Read> Read for Connection<'_, T> {
+    fn read(&mut self, buffer: &mut [u8]) -> impl Future<Output = Result<usize, T::Error>> {
+        self.transport.read(buffer)
+    }
+}
+
+impl<T: Write> Write for Connection<'_, T> {
+    fn write(&mut self, bytes: &[u8]) -> impl Future<Output = Result<usize, T::Error>> {
+        self.transport.write(bytes)
+    }
+
+    fn flush(&mut self) -> impl Future<Output = Result<(), T::Error>> {
+        self.transport.flush()
     }
 }
 
@@ -72,6 +124,7 @@ impl Memory {
     // A function would build the buffers on the stack first.
     pub const EMPTY: Self = Self {
         tcp: [[0; _]; _],
+        is_shut_down: false,
         #[cfg(tls)]
         tls: tls::Memory::EMPTY,
     };
@@ -84,19 +137,20 @@ pin_project_lite::pin_project! {
         #[pin]
         connect: F,
         outcome: Outcome<'a>,
+        is_shut_down: &'a Cell<bool>,
     }
 }
 
-impl<T, F: Future<Output = Result<T, ConnectError>>> Future for Attempt<'_, F> {
-    type Output = Result<T, ErrorKind>;
+impl<'a, T, F: Future<Output = Result<T, ConnectError>>> Future for Attempt<'a, F> {
+    type Output = Result<Connection<'a, T>, ErrorKind>;
 
     fn poll(self: Pin<&mut Self>, task: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.project();
         match this.connect.poll(task) {
             Poll::Pending => Poll::Pending,
-            Poll::Ready(Ok(connection)) => {
+            Poll::Ready(Ok(transport)) => {
                 this.outcome.failure = None;
-                Poll::Ready(Ok(connection))
+                Poll::Ready(Ok(Connection { transport, is_shut_down: this.is_shut_down }))
             }
             Poll::Ready(Err(cause)) => {
                 #[cfg(not(tls))]
@@ -108,8 +162,9 @@ impl<T, F: Future<Output = Result<T, ConnectError>>> Future for Attempt<'_, F> {
     }
 }
 
-/// Logs the failure of an attempt when it is dropped.
+/// Handles the failure of an attempt when it is dropped.
 struct Outcome<'a> {
+    names: &'a Names,
     host: &'a str,
     port: u16,
     /// The cause to log. `serve` cancels an attempt only when it times out.
@@ -119,6 +174,7 @@ struct Outcome<'a> {
 impl Drop for Outcome<'_> {
     fn drop(&mut self) {
         if let Some(cause) = self.failure {
+            self.names.forget(self.host);
             log::unreachable(self.host, self.port, cause);
         }
     }

@@ -1,7 +1,8 @@
 //! The door between two stacks of embassy-net.
 
+use super::Door;
 use super::lan::{CLOSE, DEVICE, Lan, Nic, PORTS, RESET, Wire, ping, run};
-use super::{BACKLOG, Door};
+use super::state::BACKLOG;
 use embassy_futures::join::{join, join3};
 use embassy_futures::poll_once;
 use embassy_futures::select::select;
@@ -148,16 +149,16 @@ fn only_the_connection_that_is_idle_longest_makes_room() {
 #[test]
 fn the_order_in_which_tasks_run_does_not_choose_who_makes_room() {
     run::<1>(async |lan| {
-        leave(lan.connect(19_000).await).await;
+        for _ in 0..3 {
+            leave(lan.connect(19_000).await).await;
+        }
         let (door, wire) = (Door::<2>::new(PORTS), Wire::default());
         let (mut older, mut newer) = (pin!(door.make_room()), pin!(door.make_room()));
         select(&mut older, Timer::after_secs(7)).await;
         select(&mut newer, Timer::after_secs(7)).await;
         let mut driver = door.guard(Nic(DEVICE, &wire, &wire));
         // Three clients are one too many.
-        for port in 1..=3 {
-            let mut syn = lan.to_device.syns.borrow()[0].clone();
-            syn[34] = port;
+        for syn in lan.to_device.syns.take() {
             wire.deliver(&syn);
             driver.receive(&mut Context::from_waker(Waker::noop())).unwrap().0.consume(|_| {});
         }
@@ -216,6 +217,19 @@ fn a_syn_that_is_repeated_at_any_moment_takes_one_socket() {
         };
         select(client, repeat).await;
         assert_eq!((lan.to_computer.syns.borrow().len(), lan.was_anyone_overdue.get()), (2, false));
+    });
+}
+
+#[test]
+fn a_late_duplicate_of_a_syn_leaves_an_idle_connection_open() {
+    run::<2>(async |lan| {
+        let mut socket = lan.connect(19_000).await;
+        for _ in 0..40 {
+            Timer::after_secs(3).await;
+            lan.to_device.deliver(&lan.to_device.syns.borrow()[0]);
+        }
+        ping(&mut socket).await;
+        assert_eq!(lan.to_computer.syns.borrow().len(), 1);
     });
 }
 

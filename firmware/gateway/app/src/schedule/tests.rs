@@ -41,7 +41,7 @@ fn check<const N: usize>(seed: u64) {
                 .count(|it| matches!(it.state, State::Serving { kind, .. } if kind == long));
             assert!(count < N, "seed {seed}");
         }
-        assert!(schedule.count(|it| it.state == State::Opening) <= 4, "seed {seed}");
+        assert!(schedule.opening() <= 4, "seed {seed}");
         let oldest = requests.iter().flatten().map(|(_, since)| schedule.now() - since).max();
         assert!(oldest < Some(30_000), "seed {seed}: a client starves with {N} connections");
     }
@@ -73,7 +73,7 @@ fn a_stalled_client_is_dropped_only_while_another_is_overdue() {
     }
     assert_eq!(
         [0, 1].map(|index| schedule.verdict(index)),
-        [Verdict::DropClient, Verdict::Continue]
+        [Verdict::DropClient(Cut::Stalled), Verdict::Continue]
     );
 }
 
