@@ -8,11 +8,13 @@ use embassy_rp::multicore::{Stack, spawn_core1};
 use embassy_rp::{clocks::RoscRng, watchdog::Watchdog};
 use embassy_time::{Duration, block_for};
 use gateway::{Gateway, WIFI_PASSWORD, WIFI_SSID};
-use pico_w::{start_radio, stay_joined};
+use pico_w::{start_wifi, stay_joined};
 use static_cell::StaticCell;
 
+/// The stack that the gateway needs here. This board and its radio's driver take about 3.7 KB more than it states.
+const STACK_SIZE: usize = gateway::STACK_SIZE + 5_000;
 const _: () = assert!(
-    matches!(usize::from_str_radix(env!("PICO_W_STACK"), 10), Ok(gateway::STACK_SIZE..)),
+    matches!(usize::from_str_radix(env!("PICO_W_STACK"), 10), Ok(STACK_SIZE..)),
     "the stack is too small: set `algorithms = [\"P256\"]`, or `connections = 3` and PICO_W_STACK=73728"
 );
 
@@ -26,7 +28,7 @@ async fn main(spawner: Spawner) {
     spawn_core1(chip.CORE1, STACK.init_with(Stack::new), || prolong(watchdog));
 
     let pins = (chip.PIN_23, chip.PIN_24, chip.PIN_25, chip.PIN_29);
-    let (driver, control) = start_radio(spawner, pins, chip.PIO0, chip.DMA_CH0).await;
+    let (driver, control) = start_wifi(spawner, pins, chip.PIO0, chip.DMA_CH0).await;
     let gateway = Gateway::new(driver, |bytes| bytes.fill_with(noise));
     spawner.spawn(stay_joined(control, gateway.network(), WIFI_SSID, WIFI_PASSWORD).unwrap());
     gateway.run(spawner, || SECONDS_UNFED.store(0, Relaxed)).await

@@ -4,20 +4,23 @@
 //! `.cargo/config.toml`, which shows no log.
 #![no_std]
 
+mod wifi;
+
+pub use wifi::{Wifi, stay_joined};
+
 use core::ops::Range;
 use core::panic::PanicInfo;
 use cortex_m::peripheral::SCB;
-use cyw43::{Control, JoinOptions, NetDriver, SpiBus};
+use cyw43::{Control, NetDriver, SpiBus};
 use cyw43_pio::{DEFAULT_CLOCK_DIVIDER, PioSpi};
 use cyw43_setup::{CLM, FW, NVRAM};
-use defmt::{Debug2Format, Display2Format, error, info, warn};
+use defmt::{Display2Format, error};
 use defmt_rtt as _;
 use embassy_executor::Spawner;
-use embassy_net::Stack;
 use embassy_rp::gpio::{Level, Output};
 use embassy_rp::peripherals::{DMA_CH0, PIN_23, PIN_24, PIN_25, PIN_29, PIO0};
 use embassy_rp::{Peri, dma, pio};
-use embassy_time::{Duration, Timer, WithTimeout, block_for};
+use embassy_time::{Duration, block_for};
 use static_cell::StaticCell;
 
 /// The size of the board's flash in bytes.
@@ -40,6 +43,22 @@ pub type RadioPins =
 ///
 /// # Panics
 /// Panics if it is called twice.
+pub async fn start_wifi(
+    spawner: Spawner,
+    pins: RadioPins,
+    pio: Peri<'static, PIO0>,
+    dma: Peri<'static, DMA_CH0>,
+) -> (Wifi, Control<'static>) {
+    #[expect(deprecated, reason = "this adds what it lacks")]
+    let (driver, control) = start_radio(spawner, pins, pio, dma).await;
+    (Wifi::new(driver), control)
+}
+
+/// Starts the radio as [`start_wifi`] does, but returns the driver of cyw43 itself.
+///
+/// # Panics
+/// Panics if it is called twice.
+#[deprecated = "with this driver, the board stays offline once its access point drops it; use `start_wifi` and `run_wifi`"]
 pub async fn start_radio(
     spawner: Spawner,
     (power, data, select, clock): RadioPins,
@@ -67,38 +86,6 @@ pub async fn start_radio(
     (driver, control)
 }
 
-/// Joins the Wi-Fi network, and joins it again whenever the link is lost.
-#[embassy_executor::task]
-pub async fn stay_joined(
-    mut control: Control<'static>,
-    network: Stack<'static>,
-    ssid: &'static str,
-    password: &'static str,
-) {
-    loop {
-        let options = match password {
-            "" => JoinOptions::new_open(),
-            password => JoinOptions::new(password.as_bytes()),
-        };
-        // The driver waits for events of the radio without a timeout of its own.
-        let join = async {
-            control.join(ssid, options).await?;
-            network.wait_link_up().await;
-            Ok::<_, cyw43::JoinError>(())
-        };
-        match join.with_timeout(Duration::from_secs(30)).await {
-            Ok(Ok(())) => {
-                info!("joined {}", ssid);
-                network.wait_link_down().await;
-                warn!("lost {}", ssid);
-            }
-            Ok(Err(cause)) => warn!("cannot join {}: {}", ssid, Debug2Format(&cause)),
-            Err(_) => warn!("cannot join {}: timeout", ssid),
-        }
-        Timer::after_secs(5).await;
-    }
-}
-
 #[embassy_executor::task]
 async fn run_radio(
     radio: cyw43::Runner<'static, SpiBus<Output<'static>, PioSpi<'static, PIO0, 0>>>,
@@ -107,6 +94,12 @@ async fn run_radio(
 }
 
 /// Runs the network stack.
+#[embassy_executor::task]
+pub async fn run_wifi(mut runner: embassy_net::Runner<'static, Wifi>) -> ! {
+    runner.run().await
+}
+
+/// Runs the network stack on the driver of [`start_radio`].
 #[embassy_executor::task]
 pub async fn run_network(mut runner: embassy_net::Runner<'static, NetDriver<'static>>) -> ! {
     runner.run().await

@@ -9,7 +9,7 @@ use embassy_executor::Spawner;
 use embassy_rp::clocks::RoscRng;
 use embassy_rp::flash::{Blocking, Flash};
 use embassy_time::{Duration, block_for};
-use pico_w::{EDGE_STORE, FLASH_SIZE, run_network, start_radio, stay_joined};
+use pico_w::{EDGE_STORE, FLASH_SIZE, run_wifi, start_wifi, stay_joined};
 use sensor::{Board, WIFI_PASSWORD, WIFI_SSID};
 
 #[embassy_executor::main]
@@ -32,9 +32,9 @@ async fn main(spawner: Spawner) {
     let flash = YieldingAsync::new(BlockingAsync::new(flash));
 
     let pins = (chip.PIN_23, chip.PIN_24, chip.PIN_25, chip.PIN_29);
-    let (driver, control) = start_radio(spawner, pins, chip.PIO0, chip.DMA_CH0).await;
+    let (driver, control) = start_wifi(spawner, pins, chip.PIO0, chip.DMA_CH0).await;
     let (network, runner) = sensor::network(driver, &mut random);
-    spawner.spawn(run_network(runner).unwrap());
+    spawner.spawn(run_wifi(runner).unwrap());
     spawner.spawn(stay_joined(control, network, WIFI_SSID, WIFI_PASSWORD).unwrap());
 
     let id = u64::from_be_bytes(id);

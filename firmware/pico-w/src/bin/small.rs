@@ -16,7 +16,7 @@ use embassy_rp::clocks::RoscRng;
 use embassy_rp::flash::{Blocking, Flash};
 use embassy_time::{Instant, Timer};
 use kafka_sensor::{Config, EmbassyTcp, Sensor};
-use pico_w::{FLASH_SIZE, SENSOR_STORE, run_network, start_radio, stay_joined};
+use pico_w::{FLASH_SIZE, SENSOR_STORE, run_wifi, start_wifi, stay_joined};
 use static_cell::ConstStaticCell;
 
 const WIFI_SSID: &str = "my network";
@@ -32,10 +32,10 @@ async fn main(spawner: Spawner) {
     let chip = embassy_rp::init(Default::default());
 
     let pins = (chip.PIN_23, chip.PIN_24, chip.PIN_25, chip.PIN_29);
-    let (driver, control) = start_radio(spawner, pins, chip.PIO0, chip.DMA_CH0).await;
+    let (driver, control) = start_wifi(spawner, pins, chip.PIO0, chip.DMA_CH0).await;
     let dhcp = embassy_net::Config::dhcpv4(Default::default());
     let (network, runner) = embassy_net::new(driver, dhcp, SOCKETS.take(), RoscRng.next_u64());
-    spawner.spawn(run_network(runner).unwrap());
+    spawner.spawn(run_wifi(runner).unwrap());
     spawner.spawn(stay_joined(control, network, WIFI_SSID, WIFI_PASSWORD).unwrap());
 
     // The key is also the device id, so it comes from the flash chip's unique id.
