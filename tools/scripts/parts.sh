@@ -308,6 +308,11 @@ part_gateway-site() {
     tools/conformance/clients/gateway/trials/run simulated
 }
 
+# A day in that site, in which 30 devices lose their power and the NAT forgets at random.
+part_gateway-day() {
+    firmware/gateway/tests/run fleet sensors=15 edges=15 every=60000 power=1800 nat=1800 seconds=86400 2>&1 | grep -v ' INFO '
+}
+
 # A sensor in C with a modem, on a Cortex-M0 in QEMU and on this machine with sanitizers, through resets.
 part_sensor-firmware() {
     firmware/modem/run.sh

@@ -1,6 +1,6 @@
 //! The gateway's promises. All times are virtual, so a seed always gives the same result.
 
-use crate::site::Setup;
+use crate::setup::Setup;
 
 type Case = (&'static str, fn(Setup));
 
@@ -14,8 +14,12 @@ macro_rules! cases {
 mod fairness;
 mod isolation;
 mod load;
+mod log;
+mod network;
 mod operation;
 
 pub fn all() -> impl Iterator<Item = Case> {
-    [load::CASES, isolation::CASES, fairness::CASES, operation::CASES].concat().into_iter()
+    [load::CASES, isolation::CASES, fairness::CASES, operation::CASES, network::CASES, log::CASES]
+        .concat()
+        .into_iter()
 }

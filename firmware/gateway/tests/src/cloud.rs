@@ -1,14 +1,17 @@
 //! The brokers and the DNS server at the far end of the link.
 
-use crate::network::address;
-use crate::site::{ENTRANCE, Setup, Site};
+use crate::clock::now;
+use crate::network::{ENTRANCE, address};
+use crate::random::Tap;
+use crate::setup::Setup;
+use crate::site::Site;
 use embassy_futures::select::select;
 use embassy_net::Stack;
 use embassy_net::tcp::{State, TcpSocket};
 use embassy_net::udp::{PacketMetadata, UdpSocket};
-use embassy_time::{Duration, Timer, with_timeout};
+use embassy_time::{Duration, Instant, Timer, with_timeout};
 use embedded_io_async::Write as _;
-use kafka_sim::{Cluster, Mechanism, Settings};
+use kafka_sim::{Cluster, Mechanism, Settings, Stream};
 use std::cell::RefCell;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::Ipv4Addr;
@@ -37,6 +40,9 @@ pub fn cluster(setup: Setup) -> Cluster {
     cluster.create_topic(UP, setup.brokers.into());
     cluster.create_topic(DOWN, 1);
     cluster.create_topic(FORBIDDEN, setup.brokers.into());
+    for number in 0..setup.forbidden_topics {
+        cluster.create_topic(&format!("office.topic-{number}"), setup.brokers.into());
+    }
     (0..setup.backlog)
         .for_each(|number| cluster.append(DOWN, 0, None, format!("{number:01000}").as_bytes()));
     cluster
@@ -48,23 +54,32 @@ fn host(setup: Setup) -> String {
 
 /// Leads one connection to the broker at `port`. If that is down, no socket listens.
 pub async fn accept(site: &Site, cloud: Stack<'_>, port: u16) {
-    let Ok(mut stream) = site.cluster.try_connect(&format!("{}:{port}", host(site.setup))) else {
-        return;
-    };
-    stream.set_read_timeout(std::time::Duration::ZERO);
+    let Ok(stream) = connect(site, port) else { return };
     let (mut incoming, mut outgoing) = (vec![0; SOCKET_BUFFER], vec![0; SOCKET_BUFFER]);
     let mut socket = TcpSocket::new(cloud, &mut incoming, &mut outgoing);
     if with_timeout(Duration::from_secs(20), socket.accept(port)).await == Ok(Ok(())) {
         // TLS takes one round trip. SCRAM takes three, which only the gateway really makes.
         Timer::after_millis(site.setup.round_trip_ms * if site.setup.is_direct { 4 } else { 1 })
             .await;
-        bridge(&mut socket, stream).await;
+        match site.oracle.get() {
+            Some(oracle) => bridge(&mut socket, Tap::new(site, oracle, port, stream)).await,
+            None => bridge(&mut socket, stream).await,
+        }
     }
+}
+
+/// Returns a stream to the broker at `port` that never blocks.
+pub fn connect(site: &Site, port: u16) -> io::Result<Stream> {
+    let mut stream = site.cluster.try_connect(&format!("{}:{port}", host(site.setup)))?;
+    stream.set_read_timeout(std::time::Duration::ZERO);
+    Ok(stream)
 }
 
 /// Copies between a socket and a stream that never blocks, until either ends.
 pub async fn bridge(socket: &mut TcpSocket<'_>, stream: impl Read + Write) {
     socket.set_nagle_enabled(false);
+    // This stands for a broker's `connections.max.idle.ms`, and ends connections that the NAT has forgotten.
+    socket.set_timeout(Some(Duration::from_secs(600)));
     let (mut reader, mut writer) = socket.split();
     let stream = RefCell::new(stream);
     let inward = async {
@@ -105,7 +120,8 @@ pub async fn retry<T>(mut attempt: impl FnMut() -> io::Result<T>) -> io::Result<
     loop {
         match attempt() {
             Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
-                Timer::after_millis(5).await
+                // With all attempts at the same moments, the site can skip the time between.
+                Timer::at(Instant::from_millis((now() + 1).next_multiple_of(5))).await
             }
             result => return result,
         }

@@ -2,8 +2,8 @@
 
 use crate::cloud::{SOCKET_BUFFER, UP, bridge, retry};
 use crate::devices;
-use crate::network::address;
-use crate::site::{ENTRANCE, MAX_BROKERS, Site};
+use crate::network::{ENTRANCE, address};
+use crate::site::{MAX_BROKERS, Site};
 use embassy_net::Stack;
 use embassy_net::tcp::TcpSocket;
 use embassy_time::{Duration, Timer, with_timeout};
@@ -34,7 +34,7 @@ pub async fn run(site: &'static Site) {
         });
     }
     if site.setup.sensors + site.setup.edges > 0 {
-        site.spawn(async { _ = devices::run(site, 300).await });
+        site.spawn(async { _ = devices::run(site, site.setup.seconds).await });
     }
     let (sender, commands) = channel();
     std::thread::spawn(move || {
@@ -43,7 +43,9 @@ pub async fn run(site: &'static Site) {
     println!("ready");
     loop {
         match commands.try_recv().as_deref() {
-            Ok(command @ ("down" | "up")) => site.network.borrow_mut().set_down(command == "down"),
+            Ok(command @ ("down" | "up")) => {
+                site.network.borrow_mut().link.set_down(command == "down")
+            }
             Ok("report") => {
                 let values: Vec<_> = (0..site.cluster.partitions(UP))
                     .flat_map(|it| site.cluster.values(UP, it))
@@ -53,7 +55,7 @@ pub async fn run(site: &'static Site) {
                     values.len(),
                     values.iter().collect::<HashSet<_>>().len(),
                     site.handshakes(),
-                    site.network.borrow().bytes
+                    site.network.borrow().link.bytes
                 );
             }
             Ok(other) => eprintln!("there is no command {other:?}"),

@@ -1,23 +1,25 @@
 //! A client that sends exactly the frames of a case. All of them have the same correlation id.
 
-use crate::cloud::UP;
-use crate::network::address;
-use crate::site::{ENTRANCE, Site, leak, now};
+use crate::clock::now;
+use crate::cloud::{DOWN, UP};
+use crate::network::{ENTRANCE, address};
+use crate::site::{Site, leak};
 use embassy_net::Stack;
 use embassy_net::tcp::TcpSocket;
 use embedded_io_async::{Read, Write};
-use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchTopic};
+use kafka_codec::api::api_versions::ApiVersionsRequest;
+use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic};
 use kafka_codec::api::produce::{
     PartitionProduceData, ProduceRequest, ProduceResponse, TopicProduceData,
 };
 use kafka_codec::frame::{RequestHeader, encode_request};
-use kafka_codec::record::{BatchOptions, Record, encode_batch};
+use kafka_codec::record::{BatchOptions, Batches, Record, encode_batch};
 use kafka_codec::{Message, Records};
 
 /// The id that the gateway's own requests have too.
 const CORRELATION_ID: i32 = 0;
 const PRODUCE_VERSION: i16 = 7;
-pub const FETCH_VERSION: i16 = 11;
+const FETCH_VERSION: i16 = 11;
 
 pub struct Peer(pub TcpSocket<'static>);
 
@@ -48,6 +50,17 @@ impl Peer {
         self.receive().await
     }
 
+    /// Fetches the first `count` records of [`DOWN`].
+    pub async fn read_backlog(&mut self, count: i64) {
+        let mut offset = 0;
+        while offset < count {
+            let body = self.ask(&fetch(DOWN, 0, offset, 500)).await.unwrap();
+            assert!(body.len() < 17_000);
+            let partition = FetchResponse::decode(FETCH_VERSION, &body).unwrap().only().unwrap();
+            offset += Batches::new(partition.records.unwrap().0).flatten().count() as i64;
+        }
+    }
+
     pub async fn reset(mut self) {
         self.0.abort();
         _ = self.0.flush().await;
@@ -67,6 +80,10 @@ pub fn frame<'a, M: Message<'a>>(version: i16, request: &M) -> Vec<u8> {
     encode_request(&header, request, &mut vec![0; 64 + request.encoded_len(version).unwrap()])
         .unwrap()
         .into()
+}
+
+pub fn api_versions() -> Vec<u8> {
+    frame(0, &ApiVersionsRequest::default())
 }
 
 pub fn produce(topic: &str, partition: i32, acks: i16, value: &[u8]) -> Vec<u8> {

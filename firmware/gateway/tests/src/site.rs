@@ -1,10 +1,14 @@
 //! Builds a site, and runs its tasks in virtual time.
 
+use crate::clock::{self, now};
 use crate::cloud;
-use crate::network::{Interface, Network, address};
+use crate::network::{CLOUD, ENTRANCE, Interface, Network, ROUTER, address};
+use crate::random::Oracle;
+use crate::setup::Setup;
 use embassy_executor::{Spawner, raw::Executor};
+use embassy_futures::select::select;
 use embassy_net::{Config, ConfigV4, Ipv4Cidr, Stack, StackResources, StaticConfigV4};
-use embassy_time::{Instant, MockDriver};
+use embassy_time::Timer;
 use gateway::Gateway;
 use kafka_codec::Request;
 use kafka_codec::api::create_topics::CreateTopicsRequest;
@@ -12,41 +16,27 @@ use kafka_codec::api::{
     create_delegation_token::CreateDelegationTokenRequest, sasl_handshake::SaslHandshakeRequest,
 };
 use kafka_sim::Cluster;
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::BTreeSet;
+use std::future::poll_fn;
+use std::net::Ipv4Addr;
 use std::pin::Pin;
+use std::task::Poll;
 use std::time::Duration;
 
-/// The node to which clients connect. On a direct connection, that is the cloud.
-pub const ENTRANCE: u8 = 1;
-/// A node that does not exist.
-const NOBODY: u8 = 253;
+/// The node of the local DNS server, if the site has one.
+pub const DNS_SERVER: u8 = 252;
 /// The value of `max_brokers` in `site.toml`.
 pub const MAX_BROKERS: u16 = 16;
-
-/// The shape of a site. The program's usage explains the fields.
-#[derive(Clone, Copy)]
-pub struct Setup {
-    pub round_trip_ms: u64,
-    pub rate: u64,
-    pub loss_per_mille: u64,
-    pub seed: u64,
-    pub brokers: u16,
-    pub is_direct: bool,
-    pub sensors: u64,
-    pub edges: u64,
-    pub interval_ms: u64,
-    pub wake_together: bool,
-    pub has_commands: bool,
-    pub backlog: u64,
-    pub port: u16,
-    pub is_first_dns_server_down: bool,
-    pub is_live: bool,
-}
 
 pub struct Site {
     pub setup: Setup,
     pub cluster: Cluster,
     pub network: RefCell<Network>,
+    /// The gateway's stack, which has a spare socket since it asks no time server.
+    pub gateway: OnceCell<Stack<'static>>,
+    /// The judge of all frames at the brokers, once random clients run.
+    pub oracle: OnceCell<Oracle>,
     spawner: Spawner,
     last_node: Cell<u8>,
 }
@@ -56,28 +46,6 @@ thread_local! {
     static LOG: RefCell<Vec<String>> = RefCell::default();
 }
 
-impl Default for Setup {
-    fn default() -> Self {
-        Self {
-            round_trip_ms: 200,
-            rate: 0,
-            loss_per_mille: 0,
-            seed: 0,
-            brokers: 3,
-            is_direct: false,
-            sensors: 0,
-            edges: 0,
-            interval_ms: 5_000,
-            wake_together: false,
-            has_commands: false,
-            backlog: 0,
-            port: 19_000,
-            is_first_dns_server_down: false,
-            is_live: false,
-        }
-    }
-}
-
 impl Setup {
     /// Runs the site until `case` returns.
     pub fn run(self, case: impl AsyncFnOnce(&'static Site) + 'static) {
@@ -85,18 +53,22 @@ impl Setup {
         log::set_logger(&Log).expect("a process has one site");
         log::set_max_level(log::LevelFilter::Info);
         let executor = &*leak(Executor::new(std::ptr::null_mut()));
-        let cloud_node = if self.is_direct { ENTRANCE } else { 254 };
         let site = &*leak(Site {
             setup: self,
             cluster: cloud::cluster(self),
-            network: RefCell::new(Network::new(self, cloud_node)),
+            network: RefCell::new(Network::new(self)),
+            gateway: OnceCell::new(),
+            oracle: OnceCell::new(),
             spawner: executor.spawner(),
             last_node: Cell::new(ENTRANCE),
         });
-        let cloud = site.start_stack::<512>(cloud_node);
-        site.spawn(cloud::serve_dns(cloud, address(cloud_node)));
+        let cloud = site.boot::<512>(CLOUD, fastrand::u64(..));
+        site.spawn(cloud::serve_dns(cloud, self.cloud_address()));
         if !self.is_direct {
-            site.start_gateway(cloud_node);
+            site.start_gateway();
+        }
+        if self.nat_lifetime_s > 0 {
+            site.spawn(site.let_nat_forget());
         }
         let is_done = &*leak(Cell::new(false));
         site.spawn(async move {
@@ -114,12 +86,13 @@ impl Setup {
                 // SAFETY: no task polls the executor, so this call is not reentrant.
                 unsafe { executor.poll() }
             }
-            MockDriver::get().advance(embassy_time::Duration::from_millis(1));
-            site.cluster.advance(Duration::from_millis(1));
+            let before = now();
+            clock::advance(site.network.borrow().next_step());
+            site.cluster.advance(Duration::from_millis(now() - before));
             if self.is_live {
                 std::thread::sleep(Duration::from_millis(now()).saturating_sub(start.elapsed()));
             } else {
-                assert!(now() < 1_800_000, "the case hangs");
+                assert!(now() < 1_000 * self.seconds + 1_500_000, "the case hangs");
             }
         }
     }
@@ -136,8 +109,38 @@ impl Site {
 
     /// Returns the stack of a new local node. DNS takes one of its `SOCKETS`.
     pub fn add_node<const SOCKETS: usize>(&'static self) -> Stack<'static> {
+        self.boot::<SOCKETS>(self.new_node(), fastrand::u64(..))
+    }
+
+    /// Returns the number of a new local node, which has no power yet.
+    pub fn new_node(&self) -> u8 {
         self.last_node.update(|node| node + 1);
-        self.start_stack::<SOCKETS>(self.last_node.get())
+        self.last_node.get()
+    }
+
+    /// Switches a node on, and returns its new stack. Its source ports and sequence numbers follow from `seed`.
+    pub fn boot<const SOCKETS: usize>(&'static self, node: u8, seed: u64) -> Stack<'static> {
+        self.network.borrow_mut().switch_on(node);
+        let own = if node == CLOUD { self.setup.cloud_address() } else { address(node) };
+        let (stack, mut runner) = embassy_net::new(
+            Interface { network: &self.network, node },
+            Config::ipv4_static(config(own, &[])),
+            leak(StackResources::<SOCKETS>::new()),
+            seed,
+        );
+        // The driver wakes this task at the cut.
+        let power_cut = poll_fn(move |_| match self.network.borrow().has_power(node) {
+            true => Poll::Pending,
+            false => Poll::Ready(()),
+        });
+        self.spawn(async move { _ = select(power_cut, runner.run()).await });
+        stack
+    }
+
+    /// Cuts the power of a node, and returns once its stack has ended.
+    pub async fn switch_off(&self, node: u8) {
+        self.network.borrow_mut().switch_off(node);
+        Timer::after_millis(1).await;
     }
 
     /// Returns the port of the leader of a partition.
@@ -151,25 +154,30 @@ impl Site {
         LOG.with_borrow(|lines| lines.iter().filter(|line| line.contains(text)).count())
     }
 
+    /// Returns the number of the gateway's lines that equal an earlier one.
+    pub fn repeated_lines(&self) -> usize {
+        LOG.with_borrow(|lines| lines.len() - BTreeSet::from_iter(lines).len())
+    }
+
     /// Returns the number of connections that have crossed the link.
     pub fn handshakes(&self) -> u64 {
-        self.network.borrow().connections
+        self.network.borrow().link.connections
     }
 
-    fn start_stack<const SOCKETS: usize>(&'static self, node: u8) -> Stack<'static> {
-        let (interface, config) =
-            (Interface { network: &self.network, node }, Config::ipv4_static(config(node, &[])));
-        let (stack, mut runner) = embassy_net::new(
-            interface,
-            config,
-            leak(StackResources::<SOCKETS>::new()),
-            fastrand::u64(..),
-        );
-        self.spawn(async move { runner.run().await });
-        stack
+    /// Gives the gateway the address of `node`.
+    pub fn configure_gateway(&self, node: u8) {
+        let dns_servers = [address(DNS_SERVER), self.setup.cloud_address()];
+        let dns_servers = &dns_servers[usize::from(!self.setup.has_local_dns_server)..];
+        let config = ConfigV4::Static(config(address(node), dns_servers));
+        self.gateway.get().unwrap().set_config_v4(config);
     }
 
-    fn start_gateway(&'static self, cloud: u8) {
+    fn start_gateway(&'static self) {
+        if self.setup.has_local_dns_server {
+            let server = self.boot::<2>(DNS_SERVER, 0);
+            self.spawn(cloud::serve_dns(server, self.setup.cloud_address()));
+        }
+        self.network.borrow_mut().switch_on(ENTRANCE);
         let interface = Interface { network: &self.network, node: ENTRANCE };
         // Only the first of these may pass.
         let apis = &[
@@ -178,20 +186,22 @@ impl Site {
             CreateDelegationTokenRequest::API,
         ];
         let gateway = Gateway::new(interface, fastrand::fill).with_apis(apis);
-        let first = if self.setup.is_first_dns_server_down { NOBODY } else { cloud };
-        gateway.network().set_config_v4(ConfigV4::Static(config(ENTRANCE, &[first, cloud])));
+        _ = self.gateway.set(gateway.network());
+        self.configure_gateway(ENTRANCE);
         self.spawn(async { gateway.run(self.spawner, || {}).await });
+    }
+
+    async fn let_nat_forget(&self) {
+        loop {
+            Timer::after_millis(fastrand::u64(..2_000 * self.setup.nat_lifetime_s)).await;
+            self.network.borrow_mut().link.forget();
+        }
     }
 }
 
-fn config(node: u8, dns_servers: &[u8]) -> StaticConfigV4 {
-    let dns_servers = dns_servers.iter().copied().map(address).collect();
-    StaticConfigV4 { address: Ipv4Cidr::new(address(node), 24), gateway: None, dns_servers }
-}
-
-/// Returns the virtual time in milliseconds.
-pub fn now() -> u64 {
-    Instant::now().as_millis()
+fn config(own: Ipv4Addr, dns_servers: &[Ipv4Addr]) -> StaticConfigV4 {
+    let dns_servers = dns_servers.iter().copied().collect();
+    StaticConfigV4 { address: Ipv4Cidr::new(own, 24), gateway: Some(address(ROUTER)), dns_servers }
 }
 
 pub fn leak<T>(value: T) -> &'static mut T {

@@ -1,9 +1,11 @@
 //! At 200 ms, one client delays the others by at most 10 s, and costs them no record.
 
+use crate::clock::now;
 use crate::cloud::{FORBIDDEN, UP};
 use crate::devices;
 use crate::peer::{Peer, fetch, frame, offset_in, produce, receive};
-use crate::site::{Setup, Site, leak, now};
+use crate::setup::Setup;
+use crate::site::{Site, leak};
 use embassy_futures::join::{join, join_array};
 use embassy_time::Timer;
 use embedded_io_async::Write;

@@ -2,7 +2,9 @@
 
 use crate::cloud::{FORBIDDEN, UP};
 use crate::peer::{Peer, fetch, frame, offset_in, produce};
-use crate::site::{Setup, Site, leak};
+use crate::random;
+use crate::setup::Setup;
+use crate::site::{Site, leak};
 use embassy_futures::join::join_array;
 use embassy_time::Timer;
 use kafka_codec::api::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
@@ -15,12 +17,22 @@ use std::array;
 use std::cell::Cell;
 
 cases![
+    random_clients,
+    random_clients_with_loss_and_short_sessions,
     clients_keep_their_bytes_and_order_among_faulty_ones,
     a_connection_changes_clients_only_after_acks_0_is_read,
     the_next_client_does_not_complete_an_unfinished_request,
     a_client_that_closes_at_once_has_its_records_stored,
     sasl_and_tokens_do_not_pass_although_the_board_adds_them,
 ];
+
+fn random_clients(setup: Setup) {
+    Setup { seconds: 120, ..setup }.run(random::require_no_harm);
+}
+
+fn random_clients_with_loss_and_short_sessions(setup: Setup) {
+    random_clients(Setup { round_trip_ms: 50, loss_per_mille: 10, session_ms: 30_000, ..setup });
+}
 
 fn clients_keep_their_bytes_and_order_among_faulty_ones(setup: Setup) {
     Setup { round_trip_ms: 50, brokers: 2, loss_per_mille: 10, ..setup }.run(async |site| {

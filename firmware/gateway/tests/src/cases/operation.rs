@@ -1,13 +1,14 @@
 //! Faults of the uplink and the cluster, the cost of polls, and the log.
 
+use crate::clock::now;
 use crate::cloud::{DOWN, UP};
 use crate::devices;
-use crate::peer::{Peer, fetch, frame, offset_in, produce};
-use crate::site::{Setup, Site, now};
+use crate::peer::{Peer, api_versions, fetch, offset_in, produce};
+use crate::setup::Setup;
+use crate::site::{DNS_SERVER, Site};
 use embassy_futures::join::{join, join_array};
 use embassy_time::{Duration, Timer, with_timeout};
 use kafka_codec::ApiKey;
-use kafka_codec::api::api_versions::ApiVersionsRequest;
 use kafka_sim::Effect;
 
 cases![
@@ -24,20 +25,16 @@ cases![
     the_status_counts_clients_bytes_and_refusals,
 ];
 
-fn api_versions() -> Vec<u8> {
-    frame(0, &ApiVersionsRequest::default())
-}
-
 fn an_outage_is_blamed_on_the_uplink(setup: Setup) {
     Setup { edges: 20, sensors: 20, interval_ms: 30_000, ..setup }.run(async |site| {
         let outage = async {
             Timer::after_millis(fastrand::u64(70_000..80_000)).await;
             let earlier = site.logged("raise");
-            site.network.borrow_mut().set_down(true);
+            site.network.borrow_mut().link.set_down(true);
             Timer::after_secs(120).await;
             assert!(site.logged("the uplink may be down") > 0);
             assert_eq!((site.logged("raise"), site.logged("the uplink is back")), (earlier, 0));
-            site.network.borrow_mut().set_down(false);
+            site.network.borrow_mut().link.set_down(false);
             Timer::after_secs(30).await;
             assert_eq!(site.logged("the uplink is back"), 1);
         };
@@ -51,10 +48,10 @@ fn no_idle_connection_outlasts_an_outage(setup: Setup) {
         for peer in &mut peers {
             peer.ask(&api_versions()).await.unwrap();
         }
-        site.network.borrow_mut().set_down(true);
+        site.network.borrow_mut().link.set_down(true);
         peers[0].send(&api_versions()).await;
         Timer::after_secs(30).await;
-        site.network.borrow_mut().set_down(false);
+        site.network.borrow_mut().link.set_down(false);
         with_timeout(Duration::from_secs(3), peers[1].ask(&api_versions())).await.unwrap().unwrap();
     });
 }
@@ -82,7 +79,8 @@ fn too_many_brokers_name_their_setting(setup: Setup) {
 }
 
 fn the_second_dns_server_is_tried_in_time(setup: Setup) {
-    Setup { is_first_dns_server_down: true, round_trip_ms: 600, ..setup }.run(async move |site| {
+    Setup { has_local_dns_server: true, round_trip_ms: 600, ..setup }.run(async move |site| {
+        site.switch_off(DNS_SERVER).await;
         Peer::new(site, setup.port).await.ask(&api_versions()).await.unwrap();
         assert_eq!(site.logged("cannot connect"), 0);
     });
@@ -137,6 +135,7 @@ fn a_client_at_the_wrong_broker_has_to_connect_again(setup: Setup) {
         assert_eq!(wrong.receive().await, None);
         assert_eq!(offset_in(&right.ask(&produce(UP, 0, 1, b"right")).await.unwrap()), Some(0));
         assert!(now() - start < 1_000 && site.handshakes() == handshakes);
+        assert_eq!(site.logged("client 127.0.0.3: its broker is not the leader"), 1);
     });
 }
 
@@ -175,7 +174,7 @@ fn the_status_counts_clients_bytes_and_refusals(setup: Setup) {
         assert_eq!((site.logged("is the peer a Kafka client?"), site.logged("the peer speaks TLS")), (2, 1));
         // The gateway has sent one such request of its own, without a client id.
         let (sent, received) = (2 * api_versions().len() - "peer".len(), 2 * (8 + response.len()));
-        let line = format!("clients: 1 of 32, waiting: 0, connections: 1 of 4, bytes sent: {sent}, bytes received: {received}, requests refused: 3,");
+        let line = format!("clients: 1 of 32, waiting: 0, connections: 1 of 4, bytes sent: {sent}, bytes received: {received}, requests refused: 3, clients turned away: 0, handshakes: 1");
         assert_eq!(site.logged(&line), 1);
     });
 }
