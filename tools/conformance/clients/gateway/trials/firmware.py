@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
+from aiokafka.record.default_records import DefaultRecordBatchBuilder
 from cluster import Cluster
 from confluent_kafka import Producer
 from device import Device, secure_settings, tls_listener
@@ -36,6 +37,13 @@ def step(name: str) -> Iterator[ExitStack]:
 
 def frame(api_key: int, version: int, body: bytes = b"") -> bytes:
     return struct.pack("!ihhih", 10 + len(body), api_key, version, 7, -1) + body
+
+
+def produce_without_acks(topic: str, value: str) -> bytes:
+    builder = DefaultRecordBatchBuilder(2, 0, False, -1, -1, -1, 1 << 20)
+    builder.append(0, None, None, value.encode(), [])
+    batch = bytes(builder.build())
+    return frame(0, 3, struct.pack(f"!hhiih{len(topic)}siii", -1, 0, 1_000, 1, len(topic), topic.encode(), 1, 0, len(batch)) + batch)
 
 
 API_VERSIONS = frame(18, 0)
@@ -119,6 +127,20 @@ class Trial:
             wait_until(lambda: len(values) - len(self.cluster.read("plant.unacked", 1)[0]), "the missing records")
         assert self.cluster.read("plant.unacked", 1) == [values]
 
+    def stores_records_before_a_partial_request(self, topic: str) -> None:
+        """The gateway closes its sending side below TLS, and the broker has to read all before that end."""
+        values = [f"{number:0500}" for number in range(20)]
+        with step("Records with acks 0 outlast a partial request") as stack:
+            requests = b"".join(produce_without_acks(topic, value) for value in values)
+            # The brokers have the ids 1 to 3, and the port of each is one further.
+            port = self.cluster.leader(topic, 0) + 1
+            connection = self.connect(stack, requests + produce_without_acks(topic, "x" * 9_000)[:5_000], port)
+            connection.shutdown(socket.SHUT_WR)
+            # Without the broker's end, the gateway would wait for 90 s.
+            connection.settimeout(60)
+            assert not connection.recv(1)
+        assert self.cluster.read(topic, 1) == [values]
+
     def serves_a_group_through_a_reset(self, program: str) -> None:
         with step(f"{program} produces and consumes in a group through a reset") as stack:
             workloads = [Workload(stack, self.work, program, self.device.address)]
@@ -179,7 +201,7 @@ def main(directory: str) -> None:
     with ExitStack() as stack:
         # The short sessions make the gateway renew its logins.
         cluster = Cluster(stack, work, *tls_listener(work), "connections.max.reauth.ms=60000")
-        cluster.create(["plant.first", "plant.large", "plant.plain", "plant.rate", "plant.unacked", "payroll"], 1, 1)
+        cluster.create(["plant.first", "plant.large", "plant.plain", "plant.rate", "plant.unacked", "plant.partial", "payroll"], 1, 1)
         cluster.create_on(["java-4.4", "librdkafka"], LEADERS)
         cluster.set_password("gateway", "wrong")
 
@@ -191,6 +213,7 @@ def main(directory: str) -> None:
             trial.passes_a_large_record("plant.large")
             trial.measures_an_upload()
             trial.stores_records_with_acks_0()
+            trial.stores_records_before_a_partial_request("plant.partial")
             trial.serves_a_group_through_a_reset("java-4.4")
             trial.serves_a_group_through_a_reset("librdkafka")
             trial.refuses_a_forbidden_topic()

@@ -55,6 +55,7 @@ def command_line(program: str) -> list[str]:
         "franz-go": [f"{INSTALLED}/trials/franz-go"],
         "kafka-go": [f"{INSTALLED}/trials/kafka-go"],
         "kafka-go-acks-0": ["env", "ACKS=0", f"{INSTALLED}/trials/kafka-go"],
+        "kafka-go-one-topic": ["env", "METADATA_TOPIC=plant.up", f"{INSTALLED}/trials/kafka-go"],
         "kafkajs": ["env", f"NODE_PATH={INSTALLED}/node/node_modules", "node", f"{PROGRAMS}/kafkajs.cjs"],
     }[program]
 

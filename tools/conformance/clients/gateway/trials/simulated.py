@@ -4,6 +4,8 @@ Each case runs with and without lost packets, with more sockets, and on a direct
 checked. Each record has to be stored, and only a link that loses packets may store copies, since a producer without
 idempotence repeats a request that times out.
 
+At 600 ms, kafka-go also meets a cluster with many forbidden topics, first with its defaults and then with the manual's remedy.
+
 Arguments: WORK_DIR
 """
 
@@ -22,6 +24,7 @@ from pathlib import Path
 
 from cluster import script
 from confluent_kafka import Consumer, KafkaError, Message, Producer
+from processes import Client, wait_until
 
 PROJECT = Path("firmware/gateway/tests")
 # A site listens on 17 ports.
@@ -41,14 +44,16 @@ SITES = {
 class Site:
     """A running site. It ends when `stack` closes."""
 
-    def __init__(self, stack: ExitStack, work: Path, port: int, option: str, settings: str) -> None:
+    def __init__(self, stack: ExitStack, work: Path, port: int, options: str, settings: str) -> None:
         self.settings = {"bootstrap.servers": f"127.0.0.1:{port}", "log_level": 0}
-        self.loses_packets = option == LOSSY
+        self.loses_packets = options == LOSSY
+        self.log = work / f"gateway-{port}.log"
         file = work / f"{port}.toml"
         file.write_text(f"first_port = {port}\n{settings}\n{(PROJECT / 'site.toml').read_text()}")
         self._process = stack.enter_context(subprocess.Popen(
-            [PROJECT / "run", "live", f"port={port}", "backlog=500", option], env=os.environ | {"SITE_SETTINGS": str(file)},
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=stack.enter_context((work / f"gateway-{port}.log").open("w")),
+            [PROJECT / "run", "live", f"port={port}", "backlog=500", *options.split()],
+            env=os.environ | {"SITE_SETTINGS": str(file)},
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=stack.enter_context(self.log.open("w")),
             text=True, bufsize=1,
         ))
         assert self._process.stdout.readline() == "ready\n", "The site has not started."
@@ -142,12 +147,31 @@ def run_cases(variant: str, site: Site) -> None:
         print(f"{name}, {variant}: {case(site)}")
 
 
+def write_beside_forbidden_topics(work: Path, port: int) -> None:
+    with ExitStack() as stack:
+        site = Site(stack, work, port, "rtt=600 forbidden=150 brokers=6", "")
+        with ExitStack() as clients:
+            writer = Client(clients, "kafka-go", work / "kafka-go.log", f"127.0.0.1:{port}")
+            for number in range(10):
+                writer.send(f"produce plant.up 0 default-{number}")
+            wait_until(lambda: "during a long Metadata response" not in site.log.read_text(), "the warning")
+        writer = Client(stack, "kafka-go-one-topic", work / "kafka-go.log", f"127.0.0.1:{port}")
+        values = {f"remedy-{number}" for number in range(10)}
+        for value in values:
+            writer.send(f"produce plant.up 0 {value}")
+        wait_until(lambda: len(writer.acked) + len(writer.failed) < len(values), "the records")
+        assert writer.acked == values, writer.failed
+        print("kafka-go gets a warning with its defaults, and stores its records with MetadataTopics.")
+
+
 def main(directory: str) -> None:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    port = int(script("ports", PORTS * len(SITES)))
+    port = int(script("ports", PORTS * (len(SITES) + 1)))
     with ExitStack() as stack, ThreadPoolExecutor() as pool:
         sites = [Site(stack, Path(directory), port + PORTS * index, *site) for index, site in enumerate(SITES.values())]
+        kafka_go = pool.submit(write_beside_forbidden_topics, Path(directory), port + PORTS * len(SITES))
         list(pool.map(run_cases, SITES, sites))
+        kafka_go.result()
 
 
 main(*sys.argv[1:])

@@ -31,6 +31,9 @@ func main() {
 		writer.RequiredAcks = kafka.RequireNone
 		writer.Transport = &kafka.Transport{IdleTimeout: time.Hour}
 	}
+	if topic := os.Getenv("METADATA_TOPIC"); topic != "" {
+		writer.Transport = &kafka.Transport{MetadataTopics: []string{topic}, DialTimeout: 30 * time.Second}
+	}
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		switch words := strings.Fields(input.Text()); words[0] {
 		case "produce":
