@@ -54,7 +54,7 @@ impl fmt::Display for Cut {
             Self::LongPoll => "its long poll keeps others waiting, so it is cut",
             Self::SilentBroker => "its broker is silent while others wait, so it is cut",
             Self::Unwanted => {
-                "it has left and its broker has been silent for 10 s, so the connection is dropped; a router may have forgotten it"
+                "it has left and its broker is 10 s late, so the connection is dropped; a router may have forgotten it"
             }
             Self::Moved => "a connection closes, since it is needed for another broker",
             Self::Unused => "a connection closes, since no client uses it",

@@ -97,8 +97,8 @@ pub enum Awaited {
     Broker,
     /// A Fetch lets the broker wait for records for longer than [`OVERDUE`].
     Records,
-    /// The client of such a Fetch has left.
-    UnwantedRecords,
+    /// The client of such a Fetch has left. The broker may still be silent for the Fetch's wait.
+    UnwantedRecords { wait_ms: u32 },
     /// The broker owes a response to a client that has left.
     UnwantedResponse,
 }
@@ -215,11 +215,14 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             Awaited::Client if self.exceeds_share(index) => Verdict::DropClient(Cut::Share),
             _ if self.exceeds_share(index) => Verdict::DropConnection(Cut::Share),
             Awaited::Client if hinders(OVERDUE) => Verdict::DropClient(Cut::Stalled),
-            Awaited::Records | Awaited::UnwantedRecords if hinders(OVERDUE) => {
+            Awaited::Records | Awaited::UnwantedRecords { .. } if hinders(OVERDUE) => {
                 Verdict::DropConnection(Cut::LongPoll)
             }
             // Even with nobody overdue, a connection that a router has forgotten makes the others change brokers all the time.
-            Awaited::UnwantedRecords | Awaited::UnwantedResponse if silence >= SILENCE => {
+            Awaited::UnwantedResponse if silence >= SILENCE => {
+                Verdict::DropConnection(Cut::Unwanted)
+            }
+            Awaited::UnwantedRecords { wait_ms } if silence >= SILENCE + Ms::from(wait_ms) => {
                 Verdict::DropConnection(Cut::Unwanted)
             }
             Awaited::Broker if kind != Kind::Join && hinders(BROKER_TIMEOUT) => {

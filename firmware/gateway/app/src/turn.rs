@@ -67,7 +67,9 @@ pub enum Delivery {
 pub enum Wait {
     /// The request is no Fetch, its wait is short, or records have come.
     None,
-    AtBroker,
+    AtBroker {
+        ms: u32,
+    },
     /// The broker responds at once. Unless it has records, the client gets the last byte of the response only after its wait,
     /// or it would poll without a pause.
     AtGateway,
@@ -196,7 +198,10 @@ impl Turn {
 
     /// Counts bytes of the broker, and warns if they belong to a response that has taken too long for its client.
     pub fn handle_broker_bytes(&mut self, len: usize) {
-        self.received = self.received.saturating_add(len);
+        // A client that has left before the response has had another reason.
+        if self.received > 0 || !self.has_client_left() {
+            self.received = self.received.saturating_add(len);
+        }
         let is_long = self.received > WINDOW && self.request.kind != Kind::Produce;
         if is_long && self.has_client_left() && !self.is_cut {
             let api = self.request.api();
@@ -239,7 +244,7 @@ impl Turn {
                 return Some(0_i32.into());
             }
             EventKind::I32(FetchRequest::max_wait_ms, ms @ 1..) if ms as Ms > OVERDUE => {
-                self.wait = Wait::AtBroker
+                self.wait = Wait::AtBroker { ms: ms.unsigned_abs() }
             }
             EventKind::Records(_, records) if records.total() > 0 => self.wait = Wait::None,
             EventKind::I16(
@@ -281,11 +286,15 @@ impl Turn {
         let socket = &self.client.socket;
         let is_within_request = self.taken < self.request.len;
         let owes_bytes = is_within_request && socket.may_recv() && !socket.can_recv();
-        match self.delivery {
+        match self.wait {
             _ if owes_bytes || socket.may_send() && !socket.can_send() => Awaited::Client,
-            _ if self.wait == Wait::AtBroker && self.has_client_left() => Awaited::UnwantedRecords,
-            _ if self.wait == Wait::AtBroker => Awaited::Records,
-            Delivery::Acknowledged if self.has_client_left() => Awaited::UnwantedResponse,
+            Wait::AtBroker { ms } if self.has_client_left() => {
+                Awaited::UnwantedRecords { wait_ms: ms }
+            }
+            Wait::AtBroker { .. } => Awaited::Records,
+            _ if self.delivery == Delivery::Acknowledged && self.has_client_left() => {
+                Awaited::UnwantedResponse
+            }
             _ => Awaited::Broker,
         }
     }

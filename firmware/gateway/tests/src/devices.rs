@@ -93,7 +93,8 @@ pub async fn run(site: &'static Site, seconds: u64) -> Report {
 
 /// Runs the site's devices, none of which may wait for more than two minutes while it has power.
 pub async fn require_short_waits(site: &'static Site) {
-    assert!(run(site, site.setup.seconds).await.longest_wait <= 120_000);
+    let wait_ms = run(site, site.setup.seconds).await.longest_wait;
+    assert!(wait_ms <= 120_000, "a device with power has waited for over two minutes");
 }
 
 impl Delays {

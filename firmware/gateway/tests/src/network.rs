@@ -102,9 +102,8 @@ impl Network {
             let ethernet = EthernetFrame::new_unchecked(&frame);
             match (ethernet.ethertype(), ethernet.dst_addr().0[5]) {
                 (EthernetProtocol::Arp, _) => self.resolve(frame),
-                (_, ROUTER) if self.has_power(ROUTER) => {
-                    ports.extend(self.link.send_up(ethernet.payload().into()))
-                }
+                (_, ROUTER) if !self.has_power(ROUTER) || is_lost(self.local_loss_per_mille) => {}
+                (_, ROUTER) => ports.extend(self.link.send_up(ethernet.payload().into())),
                 (_, receiver) => self.deliver(receiver, frame),
             }
         }

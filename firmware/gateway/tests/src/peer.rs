@@ -125,8 +125,8 @@ pub fn fetch(topic: &str, partition: i32, offset: i64, max_wait_ms: i32) -> Vec<
 /// Returns the bytes a second of a large request on an open connection.
 pub async fn upload_rate(site: &'static Site) -> u64 {
     let mut peer = Peer::new(site, site.port_of(UP, 0)).await;
-    peer.ask(&produce(UP, 0, 1, b"first")).await.unwrap();
+    peer.ask(&produce(UP, 0, 1, b"first")).await.expect("the connection has ended");
     let (start, request) = (now(), produce(UP, 0, 1, &vec![0; 300_000]));
-    assert_eq!(offset_in(&peer.ask(&request).await.unwrap()), Some(1));
+    assert_eq!(offset_in(&peer.ask(&request).await.expect("the connection has ended")), Some(1));
     1_000 * request.len() as u64 / (now() - start)
 }

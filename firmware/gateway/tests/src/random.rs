@@ -74,7 +74,8 @@ pub async fn require_no_harm(site: &'static Site) {
     let (passed, lost_requests) = oracle.count();
     let harm = Harm { lost_sockets: lost_sockets.get(), stalls: stalls.get(), lost_requests };
     println!("{passed} requests have passed; {} handshakes; {harm:?}", site.handshakes());
-    assert!(passed > 0 && harm == Harm::default());
+    assert!(passed > 0, "no request has passed");
+    assert!(harm == Harm::default(), "a well-behaved client has come to harm");
 }
 
 impl Client {

@@ -121,6 +121,11 @@ fn a_client_that_leaves_during_a_long_response_has_a_warning(setup: Setup) {
     Setup { forbidden_topics: 300, round_trip_ms: 600, ..setup }.run(async move |site| {
         let mut peer = Peer::new(site, setup.port).await;
         peer.ask(&all_topics()).await.unwrap();
+        // The length of a response is not why a client has left before it.
+        let mut early = Peer::new(site, setup.port).await;
+        early.send(&all_topics()).await;
+        early.0.close();
+        Timer::after_secs(30).await;
         assert_eq!(site.logged("WARN"), 0);
         assert!(with_timeout(Duration::from_secs(3), peer.ask(&all_topics())).await.is_err());
         peer.0.close();

@@ -23,6 +23,7 @@ cases![
     an_mtu_of_1280_passes_both_ways_with_loss,
     connections_that_the_nat_has_forgotten_lose_their_places,
     a_long_poll_that_the_nat_has_forgotten_loses_its_place,
+    an_abandoned_long_poll_keeps_its_connection,
     a_device_restarts_with_the_same_port,
     an_hour_of_power_cuts,
     records_with_acks_0_outlast_a_partial_request,
@@ -193,6 +194,14 @@ fn a_long_poll_that_the_nat_has_forgotten_loses_its_place(setup: Setup) {
         peer.reset().await;
         Timer::after_secs(31).await;
         assert_eq!(site.logged("clients: 0 of 32, waiting: 0, connections: 0 of 4"), 1);
+    });
+}
+
+/// A device with one socket closes it during a long poll in order to send a reading.
+fn an_abandoned_long_poll_keeps_its_connection(setup: Setup) {
+    Setup { edges: 1, interval_ms: 60_000, has_commands: true, ..setup }.run(async |site| {
+        devices::run(site, 300).await;
+        assert!(site.handshakes() <= 4 && site.logged("forgotten") == 0);
     });
 }
 
