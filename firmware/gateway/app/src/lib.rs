@@ -67,21 +67,25 @@ impl<D: Driver> Gateway<D> {
     ///
     /// # Panics
     /// Panics if it is called twice, or if `noise` is stuck.
-    #[inline(never)] // Its locals would otherwise stay on the stack.
     pub fn new(driver: D, noise: impl FnMut(&mut [u8])) -> Self {
+        // The pool and the network stack are each built on the stack, so one is finished before the other begins.
+        static POOL: StaticCell<RefCell<Pool>> = StaticCell::new();
+        Self::with_pool(driver, noise, init(&POOL, || RefCell::new(Pool::new())))
+    }
+
+    #[inline(never)] // Its locals would otherwise stay on the stack.
+    fn with_pool(driver: D, noise: impl FnMut(&mut [u8]), pool: &'static RefCell<Pool>) -> Self {
         // DHCP, DNS and SNTP take a socket each.
         static RESOURCES: ConstStaticCell<StackResources<{ SOCKETS + CONNECTIONS + 3 }>> =
             ConstStaticCell::new(StackResources::new());
         static BROKERS: StaticCell<RefCell<Brokers<MAX_BROKERS>>> = StaticCell::new();
         static DOOR: StaticCell<Door<SOCKETS>> = StaticCell::new();
-        static POOL: StaticCell<RefCell<Pool>> = StaticCell::new();
         static NEIGHBOURS: StaticCell<Neighbours> = StaticCell::new();
         static SHARED: StaticCell<Shared> = StaticCell::new();
 
         let brokers =
             init(&BROKERS, || RefCell::new(Brokers::new(BOOTSTRAP, FIRST_PORT).expect("brokers")));
         let door = init(&DOOR, || Door::new(brokers.borrow().ports()));
-        let pool = init(&POOL, || RefCell::new(Pool::new()));
         let mut random = firmware_basics::random(noise);
         let dhcp = Config::dhcpv4(Default::default());
         let neighbours = init(&NEIGHBOURS, || Neighbours::new(driver.hardware_address()));
@@ -132,7 +136,7 @@ impl<D: Driver> Gateway<D> {
 }
 
 impl Shared {
-    #[inline(never)] // As for `Gateway::new`.
+    #[inline(never)] // As for `Gateway::with_pool`.
     fn spawn(&'static self, spawner: Spawner) {
         static BUFFERS: ConstStaticCell<[client::Buffers; SOCKETS]> =
             ConstStaticCell::new([[[0; _]; _]; _]);
