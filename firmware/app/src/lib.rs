@@ -57,7 +57,7 @@ pub fn network<D: Driver>(driver: D, random: &mut Random) -> (Stack<'static>, Ru
 pub async fn run(spawner: Spawner, mut board: Board<impl NorFlash>) -> ! {
     static MEMORY: ConstStaticCell<Memory<8192>> = ConstStaticCell::new(Memory::new());
     static TCP_IN: ConstStaticCell<[u8; 4096]> = ConstStaticCell::new([0; _]);
-    // With more, smoltcp can send packets that a path with an MTU of 1,280 drops, and then repeats them for ever.
+    // A larger buffer lets smoltcp send packets that a path with an MTU of 1,280 drops, and repeat them for ever.
     static TCP_OUT: ConstStaticCell<[u8; 1240]> = ConstStaticCell::new([0; _]);
     static TLS_IN: ConstStaticCell<[u8; tls::MAX_RECORD_LEN]> = ConstStaticCell::new([0; _]);
     static TLS_OUT: ConstStaticCell<[u8; 4096]> = ConstStaticCell::new([0; _]);

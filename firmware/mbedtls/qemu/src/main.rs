@@ -20,7 +20,7 @@ use tinyrlibc as _;
 async fn main(spawner: Spawner) {
     static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new());
     static TCP_IN: ConstStaticCell<[u8; 4096]> = ConstStaticCell::new([0; _]);
-    // With more, smoltcp can send packets that a path with an MTU of 1,280 drops, and then repeats them for ever.
+    // A larger buffer lets smoltcp send packets that a path with an MTU of 1,280 drops, and repeat them for ever.
     static TCP_OUT: ConstStaticCell<[u8; 1240]> = ConstStaticCell::new([0; _]);
 
     heap::start();

@@ -47,7 +47,7 @@ pub(super) struct Cluster {
     pub(super) latency_ms: u64,
     /// The bytes that a connection carries to its broker in a millisecond, if that is limited.
     pub(super) rate: Option<usize>,
-    /// The same for a transport that takes all bytes at once, and queues them.
+    /// The bytes that leave the queue of a transport in a millisecond, if it takes all bytes at once and queues them.
     pub(super) queue_rate: Option<usize>,
     /// `true` if the transport cannot close its sending side.
     pub(super) lacks_shutdown: bool,
