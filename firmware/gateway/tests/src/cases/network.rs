@@ -3,13 +3,15 @@
 use crate::clock::now;
 use crate::cloud::{DOWN, UP};
 use crate::devices;
-use crate::network::{ROUTER, address};
-use crate::peer::{Peer, api_versions, fetch, offset_in, produce, upload_rate};
+use crate::network::{ENTRANCE, ROUTER, address};
+use crate::peer::{Peer, api_versions, fetch, offset_in, produce, receive, upload_rate};
 use crate::setup::Setup;
 use crate::site::{DNS_SERVER, Site, leak};
 use embassy_futures::join::{join, join_array};
 use embassy_net::udp::{PacketMetadata, UdpSocket};
 use embassy_time::{Duration, Instant, Timer, with_timeout};
+use embedded_io_async::Write;
+use kafka_edge::{Connect, EmbassyTcp};
 
 cases![
     beside_a_device_without_power,
@@ -21,6 +23,7 @@ cases![
     the_gateway_finds_a_router_that_has_restarted,
     a_client_that_delays_its_acks_reads_200_kb,
     an_mtu_of_1280_passes_both_ways_with_loss,
+    a_direct_device_passes_an_mtu_of_1280_with_a_buffer_of_1240,
     connections_that_the_nat_has_forgotten_lose_their_places,
     a_long_poll_that_the_nat_has_forgotten_loses_its_place,
     an_abandoned_long_poll_keeps_its_connection,
@@ -151,6 +154,25 @@ fn an_mtu_of_1280_passes_both_ways_with_loss(setup: Setup) {
         assert!(upload_rate(site).await > 5_000);
         Peer::new(site, site.port_of(DOWN, 0)).await.read_backlog(100).await;
         assert_eq!(site.logged("WARN"), 0);
+    });
+}
+
+/// The sensors' firmware and the documentation of `EmbassyTcp::new` rely on this limit.
+fn a_direct_device_passes_an_mtu_of_1280_with_a_buffer_of_1240(setup: Setup) {
+    Setup { is_direct: true, mtu: 1_280, ..setup }.run(async |site| {
+        let passes = async |buffer_len| {
+            let (mut incoming, mut outgoing) = ([0; 1_024], vec![0; buffer_len]);
+            let mut tcp = EmbassyTcp::new(site.add_node::<2>(), &mut incoming, &mut outgoing);
+            let host = address(ENTRANCE).to_string();
+            let mut broker = tcp.connect(&host, site.port_of(UP, 0)).await.unwrap();
+            let upload = async {
+                broker.write_all(&produce(UP, 0, 1, &[7; 8_000])).await.unwrap();
+                offset_in(&receive(&mut broker).await.unwrap()).unwrap()
+            };
+            with_timeout(Duration::from_secs(30), upload).await.is_ok()
+        };
+        assert!(passes(1_240).await);
+        assert!(!passes(1_241).await, "a larger buffer works, so the limit is outdated");
     });
 }
 
