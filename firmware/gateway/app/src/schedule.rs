@@ -330,7 +330,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             let is_surplus = it.port == self.first_port || self.count_available(it.port) > 1;
             let is_spare = if has_none {
                 // A busy connection first works 1.5 times as long as it took to open, or the gateway would mostly shake hands.
-                // With a larger factor, three brokers that share one connection at 200 ms would delay a client by over 10 s.
+                // With a factor of 2, three brokers that share one connection at 200 ms can delay a client by over 10 s.
                 is_surplus || idle_for > TICK || self.now - it.opened_at >= it.cost * 3 / 2
             } else {
                 idle_for >= if is_surplus { it.cost } else { UNUSED }

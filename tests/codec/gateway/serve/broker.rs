@@ -1,4 +1,4 @@
-//! Brokers behind a transport that is as strict as embedded-tls on embassy-net. It sends only after a flush, loses what
+//! Brokers whose transport is as strict as embedded-tls on embassy-net. It sends only after a flush, loses what
 //! is on its way when it is dropped, hides the errors of writes, and does not survive a cancelled read within a response.
 
 use super::world::World;
