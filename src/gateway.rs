@@ -139,6 +139,20 @@ pub struct Gateway<'b, const N: usize = 8> {
 struct InFlight {
     ids: RequestIds,
     lookup: Lookup,
+    #[cfg_attr(not(feature = "embedded-io-async"), expect(dead_code))]
+    recipient: Recipient,
+}
+
+/// The one who gets a response. Only `serve` has others than the client.
+#[derive(Clone, Copy, Default, PartialEq)]
+#[cfg_attr(not(feature = "embedded-io-async"), expect(dead_code))]
+enum Recipient {
+    #[default]
+    Client,
+    /// The response is the list of brokers.
+    Gateway,
+    /// The response is dropped, usually since the client has asked for acks 0.
+    Nobody,
 }
 
 /// Stands before each request, so that `serve` can decide when it begins.
@@ -193,6 +207,7 @@ impl<'b, const N: usize> Gateway<'b, N> {
                 allows: None,
                 allows_maintenance: false,
                 has_login: false,
+                merges_clients: false,
             },
             stop: None,
         }
@@ -272,6 +287,7 @@ impl<'b, const N: usize> Gateway<'b, N> {
         self.forget_responses();
         (self.request, self.stop) = (None, None);
         (self.gate, self.policy.has_login) = (Gate::Open, false);
+        self.policy.merges_clients = false;
     }
 
     fn forget_responses(&mut self) {
@@ -297,10 +313,12 @@ impl<'b, const N: usize> Gateway<'b, N> {
                 if !is_done.map_err(stop(transit.ids, Role::Request))? {
                     return Ok(());
                 }
-                if transit.is_answered() {
-                    // The request has begun only because there was room.
+                if transit.is_answered() || self.policy.merges_clients {
                     let (ids, lookup) = (transit.ids, transit.lookup());
-                    _ = self.in_flight.push_back(InFlight { ids, lookup });
+                    let recipient =
+                        if transit.is_answered() { Recipient::Client } else { Recipient::Nobody };
+                    // The request has begun only because there was room.
+                    _ = self.in_flight.push_back(InFlight { ids, lookup, recipient });
                 }
                 self.request = None;
             }
@@ -329,6 +347,10 @@ impl<'b, const N: usize> Gateway<'b, N> {
                     return Ok(());
                 }
                 self.response = None;
+                // The next response may be for another client, so `serve` first delivers this one.
+                if self.policy.merges_clients {
+                    return Ok(());
+                }
             }
             let oldest = self.in_flight.front().map_or(NO_REQUEST, |request| request.ids);
             let stop = stop(oldest, Role::Response);
@@ -375,7 +397,7 @@ impl<'b, const N: usize> Gateway<'b, N> {
     /// Begins the frame of `size` bytes at the start of the input, which has to be the response to the oldest request.
     fn begin_response(&mut self, size: usize) -> Result<(), StopReason> {
         let pipe = &mut self.responses;
-        let InFlight { ids, lookup } =
+        let InFlight { ids, lookup, .. } =
             self.in_flight.pop_front().ok_or(StopReason::UnexpectedResponse)?;
         let body = frame_start(pipe, size).strip_prefix(&ids.correlation_id.to_be_bytes());
         let body = body.ok_or(StopReason::UnexpectedResponse)?;

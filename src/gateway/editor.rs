@@ -180,6 +180,10 @@ impl Editor {
                 if matches!(value, Some(Value::I16(new)) if (new != 0) != self.is_answered) {
                     return Err(StopReason::ChangedAcks);
                 }
+                // After an error with acks 0, the broker would close the connection of all clients.
+                if policy.merges_clients && acks == 0 {
+                    return Ok(Change::Byte(1));
+                }
             }
             EventKind::I16(
                 SaslHandshakeResponse::error_code | SaslAuthenticateResponse::error_code,

@@ -14,6 +14,8 @@ pub(super) struct Policy<'b> {
     pub(super) allows_maintenance: bool,
     /// `true` if the gateway logs in for the current client.
     pub(super) has_login: bool,
+    /// `true` if the current client of `serve` consists of several.
+    pub(super) merges_clients: bool,
 }
 
 /// The closures of one call of `advance`. As trait objects, they leave one copy of the gateway's code for all callers.
@@ -30,7 +32,7 @@ impl Policy<'_> {
     /// Returns the schemas of an API that can pass, and its newest version that can.
     pub(super) fn api(&self, key: ApiKey) -> Option<(ApiSchema, i16)> {
         let api = (self.find)(key).filter(|api| api.request.accepts(key))?;
-        if self.has_login && (is_sasl(key) || is_for_tokens(key)) {
+        if (self.has_login || self.merges_clients) && (is_sasl(key) || is_for_tokens(key)) {
             return None;
         }
         let checked = if self.allows.is_some() {

@@ -46,6 +46,8 @@ impl<const N: usize> Gateway<'_, N> {
     /// ask after a request that has passed only in part, or after a response that has stopped the gateway. It then calls
     /// [`Upstream::shut_down`], and waits for the broker to close the connection.
     ///
+    /// To let several clients share the connection, see [`Site::MERGES_CLIENTS`].
+    ///
     /// A read from `client` must be safe to cancel, as those of embassy-net, tokio and rustls are. [`Upstream::connect`]
     /// says what the broker's transport needs. If the future is dropped, close both connections.
     pub async fn serve<const B: usize>(
@@ -57,6 +59,7 @@ impl<const N: usize> Gateway<'_, N> {
     ) -> End {
         let has_login = site.login().is_some();
         let mut relay = Relay::new(self, port, site.timeouts(), has_login, site.now_ms());
+        relay.gateway.policy.merges_clients = site::merges_clients(site);
         let mut attempts = Attempts::new();
         while attempts.next(&mut relay, site) {
             let address = &attempts.address;

@@ -50,6 +50,11 @@ const FIELDS: [FieldId; 18] = [
     offset_fetch::OffsetFetchResponseGroup::error_code.id(),
 ];
 
+/// Returns `true` if an `i16` of a response says that its request was meant for another broker.
+pub(super) fn is_wrong_broker(field: FieldId, code: i16) -> bool {
+    FIELDS.contains(&field) && WRONG_BROKER.contains(&code)
+}
+
 impl Misdirection {
     /// Takes an error code, or any other `i16` of a message.
     // Inlined, this would be in both copies of the closure that the gateway calls.

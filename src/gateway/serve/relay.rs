@@ -6,7 +6,8 @@
 //
 // This file has the state, and takes the results of steps. `passing` moves bytes through the gateway, `admission` decides
 // when a request may begin, and `schedule` chooses the next step. `session` takes over during the gateway's login,
-// and `stand_in` keeps a client from getting ready at the wrong broker.
+// and `stand_in` keeps a client from getting ready at the wrong broker. `merging` has the exceptions for a program that merges
+// clients, whose requests need not wait for a response.
 //
 // Each enum changes by itself. `Phase` and `Client` last as long as the client, and the others for one connection.
 //
@@ -30,6 +31,7 @@
 // In any of these states, `end` can get a cause. The relay then delivers what has passed, and leaves.
 
 mod admission;
+mod merging;
 mod passing;
 mod schedule;
 mod session;
@@ -38,12 +40,14 @@ mod stand_in;
 use super::deadline::Deadline;
 use super::departure::{Departure, Waiting};
 use super::misdirection::Misdirection;
+use super::site::merges_clients;
 use super::step::{Awaited, Exit, Peer, Step, Wait};
 use super::{End, Site, Timeouts};
 use crate::gateway::brokers::{Address, Listed};
 use crate::gateway::{Gate, Gateway, Pipe};
 use crate::schema::{ApiKey, Role};
 use embedded_io_async::ErrorKind;
+use merging::Merging;
 use stand_in::StandIn;
 
 /// The state of one client, and of its current connection to a broker.
@@ -67,6 +71,7 @@ pub(super) struct Relay<'r, 'b, const N: usize, const B: usize> {
     is_logging_in: bool,
     deadline: Deadline,
     misdirection: Misdirection,
+    merging: Merging,
     /// `true` once the broker has responded to more than the gateway's login. Until then, the address may not lead to a
     /// working broker, and a TLS transport may be receiving its tickets.
     has_responded: bool,
@@ -116,7 +121,7 @@ enum Phase {
 enum List<const B: usize> {
     /// The table may be out of date.
     Stale,
-    /// The gateway asks as soon as nothing is in flight, even if the connection is ending.
+    /// The gateway asks as soon as it can, even if the connection is ending.
     Wanted,
     /// The request is in flight, except for the `unsent` bytes. The response has named the `listed` brokers so far.
     /// `had_failed` is `true` if the port's broker counted as failed before.
@@ -159,6 +164,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
             is_logging_in: false,
             deadline: Deadline::default(),
             misdirection: Misdirection::default(),
+            merging: Merging::default(),
             has_responded: false,
             delivery: Delivery::Confirmed,
             is_client_flushed: true,
@@ -181,7 +187,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
     pub(super) fn output(&self, peer: Peer) -> &[u8] {
         match &self.list {
             _ if peer == Peer::Client || self.is_logging_in => self.gateway.responses.output(),
-            List::Asked { unsent, .. } => unsent,
+            List::Asked { unsent: unsent @ [_, ..], .. } => unsent,
             _ => self.gateway.requests.output(),
         }
     }
@@ -235,6 +241,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
     pub(super) fn handle_connect(&mut self) {
         self.gateway.forget_responses();
         self.deadline = Deadline::default();
+        self.merging = Merging::default();
         (self.broker, self.list, self.end) = (Broker::Usable, List::Stale, None);
         (self.has_responded, self.is_broker_flushed) = (false, true);
         self.login_due_ms = if self.gateway.policy.has_login { 0 } else { u64::MAX };
@@ -243,7 +250,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
     pub(super) fn handle_write(&mut self, peer: Peer, len: usize) {
         match &mut self.list {
             _ if peer == Peer::Client || self.is_logging_in => self.gateway.responses.sent(len),
-            List::Asked { unsent, .. } => {
+            List::Asked { unsent, .. } if !unsent.is_empty() => {
                 *unsent = unsent.get(len..).unwrap_or_default();
             }
             _ => self.gateway.requests.sent(len),
@@ -262,6 +269,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
             Ok(0) => self.lose_broker(End::BrokerClosedEarly),
             Ok(len) => {
                 self.gateway.responses.received(len);
+                self.merging.handle_broker_bytes();
                 if let Client::Quiet = self.client {
                     self.client = Client::Sending;
                 }

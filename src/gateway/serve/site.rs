@@ -1,5 +1,6 @@
 //! The traits that a program implements for `serve`, and its timeouts.
 
+use super::End;
 use crate::error::{ErrorCode, Result};
 use crate::gateway::Brokers;
 use crate::session::sasl::{Mechanism, Step};
@@ -36,6 +37,29 @@ use embedded_io_async::{ErrorKind, Read, Write};
 /// With a `Mutex`, the future of [`serve`](crate::gateway::Gateway::serve) is `Send` if those of the transports and the
 /// clock are. On one thread, a `RefCell` is enough, and nothing needs atomics.
 pub trait Site<const N: usize> {
+    /// `true` if the program merges the requests of several clients into the `client` of
+    /// [`serve`](crate::gateway::Gateway::serve), so that they share one connection. Defaults to `false`.
+    ///
+    /// A broker responds in order, so such a program keeps a queue of clients. It adds a client when it begins to supply
+    /// that client's request, supplies no further request before [`handle_request_end`](Self::handle_request_end), and writes
+    /// to the first client in the queue until [`handle_response_end`](Self::handle_response_end). When `serve` returns, it
+    /// closes the clients that are left in the queue. A write that fails or times out ends all responses, so the program
+    /// should discard the bytes for a client that has left or stalls.
+    ///
+    /// `serve` then works differently:
+    /// - Requests of any API are pipelined, and so is the request for the list of brokers. A broker does not read while it
+    ///   writes a long response, so at most 32 KB follow a request other than Produce before its response.
+    /// - **A read from the broker is cancelled whenever a read from `client` returns bytes,** even if a response is due.
+    ///   `embedded-tls` does not survive that within a record. With such a transport, keep reads from `client` pending while a
+    ///   record has arrived only in part. Both reads are polled together, the broker's first.
+    /// - Acks 0 reaches the broker as acks 1, and the response is dropped. So each request has the end of a response.
+    /// - The APIs of SASL and of delegation tokens do not pass, since one client's login would serve all.
+    ///
+    /// A response that the broker delays, such as that to JoinGroup, also delays those after it. The program decides which
+    /// requests may follow such a one.
+    #[doc(alias("multiplex", "pipeline"))]
+    const MERGES_CLIENTS: bool = false;
+
     /// Calls `access` with the table. `access` never waits, and calls no other method of the program.
     fn with_brokers<R>(&self, access: impl FnOnce(&mut Brokers<'_, N>) -> R) -> R;
 
@@ -91,6 +115,33 @@ pub trait Site<const N: usize> {
         _ = port;
         true
     }
+
+    /// Tells a program that [merges clients](Self::MERGES_CLIENTS) that a request has passed whole: `serve` has read its last
+    /// byte, and the filter and [`inspect`](Self::inspect) have accepted all its fields. It may not have reached the broker yet.
+    ///
+    /// A request that is refused or unfinished gets no such call, so no byte of another client can complete it. `serve` then
+    /// delivers the responses to the earlier requests, and returns.
+    fn handle_request_end(&self) {}
+
+    /// Tells a program that [merges clients](Self::MERGES_CLIENTS) that the response to the oldest request has been written
+    /// and flushed, or dropped. Only after this call do [`inspect`](Self::inspect) and `client` get any of the next response.
+    ///
+    /// If `end` is `Some`, the program closes the client of that request, and the connection goes on for the others:
+    ///
+    /// | `end` | Cause |
+    /// |---|---|
+    /// | [`BrokerClosed`](End::BrokerClosed) | A record with acks 0 has failed. A broker closes the connection then, and the client has no other way to learn that its leader has moved |
+    /// | [`WrongBroker`](End::WrongBroker) | The response says that the broker is not the leader or the coordinator |
+    /// | [`UnexpectedBroker`](End::UnexpectedBroker) | The client expects another broker or cluster. It has got no response |
+    fn handle_response_end(&self, end: Option<End>) {
+        _ = end;
+    }
+}
+
+/// Returns [`Site::MERGES_CLIENTS`]. It is a constant, so other programs link no code that depends on it.
+#[inline(always)]
+pub(super) const fn merges_clients<S: Site<N>, const N: usize>(_: &S) -> bool {
+    S::MERGES_CLIENTS
 }
 
 /// Connects to brokers for one client at a time, with TCP or with TLS.
@@ -98,7 +149,8 @@ pub trait Upstream {
     /// A connection, which can borrow the buffers of `self`.
     ///
     /// It needs no halves, and can hold bytes back until a `flush`. A read is cancelled only while no response is due,
-    /// and never before the first one. Any other cancelled call is the last on its connection.
+    /// unless the program [merges clients](Site::MERGES_CLIENTS), and never before the first response. Any other cancelled
+    /// call is the last on its connection.
     type Connection<'a>: Read + Write
     where
         Self: 'a;

@@ -41,7 +41,8 @@ pub(super) enum Awaited {
     Glance,
     NextRequest,
     RestOfRequest,
-    /// A response. Bytes of the client do not end this wait, and its end leaves the broker this number of milliseconds.
+    /// A response. Bytes of the client end this wait only if the program merges clients. The end of the client's stream
+    /// leaves the broker this number of milliseconds.
     Response(u32),
     /// A connection to a broker, or its first response. The client ends this wait only by leaving.
     Broker(Waiting),

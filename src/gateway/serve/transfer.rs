@@ -4,6 +4,7 @@ use super::departure::Departure;
 use super::login::{self, Login};
 use super::race::race;
 use super::relay::{Client, Relay};
+use super::site::merges_clients;
 use super::step::{Awaited, Exit, Peer, Step, Wait};
 use super::{End, Site, Upstream};
 use crate::gateway::Pipe;
@@ -166,6 +167,9 @@ async fn watch<const B: usize>(
                     {
                         return Wake::Departure(departure);
                     }
+                }
+                (Awaited::Response(_), Client::Sending) if merges_clients(site) => {
+                    return Wake::Client;
                 }
                 (Awaited::Broker(_) | Awaited::Response(_), _) => {}
                 _ => return Wake::Client,

@@ -3,6 +3,7 @@
 mod broker;
 mod ends;
 mod logins;
+mod merging;
 mod routing;
 mod search;
 mod slow_link;

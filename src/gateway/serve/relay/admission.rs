@@ -1,12 +1,14 @@
 //! Decides when a request of the client may begin, and makes the gateway's own requests that have to come first.
 
-use super::{Address, Delivery, End, Gate, List, Listed, Phase, Relay, Site, StandIn};
+use super::{
+    Address, Delivery, End, Gate, List, Listed, Phase, Relay, Site, StandIn, merges_clients,
+};
 use crate::frame::RequestIds;
-use crate::gateway::InFlight;
 use crate::gateway::filter::Lookup;
 use crate::gateway::policy::is_sasl;
 use crate::gateway::redirect::names_brokers;
 use crate::gateway::serve::step::Exit;
+use crate::gateway::{InFlight, Recipient};
 use crate::schema::ApiKey;
 
 /// The reason why the gateway has to make a request of its own.
@@ -39,7 +41,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             None => return None,
             // The response then names no broker that the table lacks.
             Some(api) if self.phase == Phase::Relaying => {
-                names_brokers(api) && !matches!(self.list, List::Fresh)
+                names_brokers(api) && matches!(self.list, List::Stale)
             }
             Some(_) if self.stand_in == StandIn::AskFirst => true,
             Some(api) => self.logs_in(site) || phase_of(api) == Phase::Relaying,
@@ -49,10 +51,14 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         if needs_login { Some(Need::Login) } else { needs_list.then_some(Need::List) }
     }
 
-    /// Returns `true` if a request can follow those in flight. Only Produce is pipelined, since other responses can be
-    /// large, and a broker does not read while it writes one.
-    pub(super) fn can_follow(&self) -> bool {
+    /// Returns `true` if a request can follow those in flight. For one client, only Produce is pipelined, since other
+    /// responses can be large, and a broker does not read while it writes one.
+    pub(super) fn can_follow(&self, site: &impl Site<B>) -> bool {
         let is_asking = matches!(self.list, List::Asked { .. });
+        // The first list can lead to another broker.
+        if merges_clients(site) && (self.phase == Phase::Relaying || !is_asking) {
+            return self.fits_behind();
+        }
         !is_asking && (self.last_api == ApiKey::PRODUCE || !self.is_response_due())
     }
 
@@ -63,17 +69,21 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         } else if !site.with_brokers(|brokers| brokers.leads_to(self.port, address)) {
             return self.close(End::WrongBroker);
         }
-        if api != ApiKey::API_VERSIONS {
+        if api != ApiKey::API_VERSIONS && matches!(self.list, List::Fresh) {
             self.list = List::Stale;
+        }
+        if merges_clients(site) {
+            self.count_bytes_behind();
         }
         (self.gateway.gate, self.last_api) = (Gate::Admits, api);
     }
 
     /// Asks for the list of brokers. The response passes the gateway like any other, and is then dropped.
     pub(super) fn ask(&mut self, site: &impl Site<B>) {
-        let result =
-            self.gateway.in_flight.push_back(InFlight { ids: LIST_IDS, lookup: Lookup::ByName });
-        debug_assert!(result.is_ok(), "the gateway asks only while nothing is in flight");
+        let request =
+            InFlight { ids: LIST_IDS, lookup: Lookup::ByName, recipient: Recipient::Gateway };
+        let result = self.gateway.in_flight.push_back(request);
+        debug_assert!(result.is_ok(), "the gateway asks only while there is room");
         let had_failed = site.with_brokers(|brokers| brokers.has_failed(self.port));
         self.list = List::Asked { unsent: LIST_REQUEST, listed: Listed::new(), had_failed };
         self.last_api = LIST_IDS.api_key;
@@ -94,7 +104,9 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             brokers.assign(listed);
             brokers.confirm(self.port, address, *had_failed, now_ms)
         });
-        self.list = List::Fresh;
+        // The request for which a list is pipelined has passed by now, and the next one may come much later.
+        let is_used = merges_clients(site) && self.waiting().is_none();
+        self.list = if is_used { List::Stale } else { List::Fresh };
         self.delivery = Delivery::Confirmed;
         if is_right || self.end.is_some() {
             self.release_login();

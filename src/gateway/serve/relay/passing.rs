@@ -1,35 +1,42 @@
 //! Moves the bytes that have arrived through the gateway, and connects it with the table of brokers.
 
-use super::{Broker, Client, Delivery, End, List, Relay, Site};
+use super::{Broker, Client, Delivery, End, List, Relay, Site, merges_clients};
 use crate::api::api_versions::ApiVersionsResponse;
 use crate::api::produce::ProduceRequest;
 use crate::error::ErrorCode;
 use crate::gateway::policy::Program;
 use crate::schema::ApiKey;
 use crate::stream::{Event, EventKind::I16};
+use core::cell::Cell;
 
-const REBOOTSTRAP: i16 = ErrorCode::RebootstrapRequired.code();
+pub(super) const REBOOTSTRAP: i16 = ErrorCode::RebootstrapRequired.code();
 
 impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     /// Turns the input of both pipes into output. A stop in one direction does not hold up the other.
     pub(super) fn pass(&mut self, site: &impl Site<B>) {
-        let is_own = matches!(self.list, List::Asked { .. });
+        // A closure that captured this would keep the code for merged clients in each program.
+        let merges = merges_clients(site);
+        let api = if merges { self.merging.begin(self.gateway) } else { self.last_api };
+        let is_asking = matches!(self.list, List::Asked { .. });
+        let is_own = Cell::new(if merges { self.merging.is_list() } else { is_asking });
+        let is_readable = self.broker == Broker::Usable && !(merges && self.merging.has_ended());
         let (mut overflow, mut is_unexpected) = (None, false);
         let mut route = |id, host: &str, port| match &mut self.list {
-            List::Asked { listed, .. } => {
+            List::Asked { listed, .. } if !merges_clients(site) || is_own.get() => {
                 let address = (host, u16::try_from(port).unwrap_or_default());
                 overflow = site.with_brokers(|brokers| brokers.learn(listed, id, address)).err();
                 // The response is dropped, so any port will do.
                 overflow.is_none().then_some(0)
             }
-            _ => port_for(site, id, host, self.last_api),
+            _ => port_for(site, id, host, api),
         };
         let mut inspect = |event: &Event<'_, '_>| {
-            if is_own {
+            if is_own.get() {
                 return Ok(None);
             }
             self.stand_in.observe(&event.kind);
             match event.kind {
+                I16(field, code) if merges_clients(site) => self.merging.observe(field.id(), code),
                 I16(ProduceRequest::acks, 0) => self.delivery = Delivery::Unconfirmed,
                 I16(ApiVersionsResponse::error_code, REBOOTSTRAP) => is_unexpected = true,
                 I16(field, code) => self.misdirection.observe(field.id(), code, || site.now_ms()),
@@ -38,13 +45,23 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             site.inspect(event)
         };
         let program = &mut Program { route: &mut route, inspect: &mut inspect };
-        let is_readable = self.broker == Broker::Usable;
         let due = self.gateway.responses_due();
         let responses = if is_readable { self.gateway.pass_responses(program) } else { Ok(()) };
         let ended = due - self.gateway.responses_due();
+        if merges {
+            // Requests of clients pass while the list does.
+            is_own.set(false);
+        }
         let is_open = self.end.is_none() && responses.is_ok();
         let requests = if is_open { self.gateway.pass_requests(program) } else { Ok(()) };
         self.deadline.update(ended, self.gateway.responses_due(), site.now_ms());
+        if merges && ended > 0 {
+            self.merging.handle_response_end();
+        }
+        // The gate shuts after each request, so at most one has ended.
+        if merges && self.gateway.responses_due() > due - ended {
+            site.handle_request_end();
+        }
 
         if let Err(stop) = responses {
             self.broker = Broker::Unreadable;

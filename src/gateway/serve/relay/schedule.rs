@@ -1,7 +1,10 @@
 //! Chooses the next step: first whatever needs no I/O, then writes, and only then a wait.
 
 use super::admission::Need;
-use super::{Address, Broker, Client, Delivery, End, List, Phase, Relay, Site, StandIn};
+use super::{
+    Address, Broker, Client, Delivery, End, List, Phase, Relay, Site, StandIn, merges_clients,
+};
+use crate::gateway::Recipient;
 use crate::gateway::serve::step::{Awaited, Exit, Peer, Step, Wait};
 use crate::schema::ApiKey;
 use embedded_io_async::ErrorKind;
@@ -14,12 +17,17 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     /// Returns the next step, or `None` if it has changed the state instead.
     pub(super) fn decide(&mut self, site: &impl Site<B>, address: &Address) -> Option<Step> {
         let is_asking = matches!(self.list, List::Asked { .. });
+        let is_dropped = if merges_clients(site) { self.merging.is_dropped() } else { is_asking };
         let responses = &mut self.gateway.responses;
-        if (is_asking || self.client.is_gone()) && !responses.output().is_empty() {
+        if (is_dropped || self.client.is_gone()) && !responses.output().is_empty() {
             responses.sent(responses.output().len());
             return None;
         }
-        if is_asking && self.is_idle() {
+        if merges_clients(site) {
+            if self.is_response_delivered() {
+                return self.finish_response(site, address).map(Step::Leave);
+            }
+        } else if is_asking && self.is_idle() {
             return self.handle_list(site, address).map(Step::Leave);
         }
         if self.end.is_none() {
@@ -27,11 +35,13 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         }
         let need = self.need(site);
         match (need, self.waiting()) {
-            (None, Some(api)) if self.can_follow() => self.admit(api, site, address),
-            (Some(Need::List), _) if self.is_idle() => self.ask(site),
+            (None, Some(api)) if self.can_follow(site) => self.admit(api, site, address),
+            (Some(Need::List), _) if self.is_idle() || self.can_pipeline_list(site) => {
+                self.ask(site)
+            }
             _ => {
                 let login = (need == Some(Need::Login) && self.is_idle()).then_some(Step::LogIn);
-                return Some(self.write().or(login).unwrap_or_else(|| self.read()));
+                return Some(self.write().or(login).unwrap_or_else(|| self.read(site)));
             }
         }
         None
@@ -87,11 +97,11 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     }
 
     /// Returns the step for a relay that has nothing to write.
-    fn read(&mut self) -> Step {
+    fn read(&mut self, site: &impl Site<B>) -> Step {
         let is_due = self.broker == Broker::Usable && self.is_response_due();
         let reads_broker = self.has_responded && !is_due;
         let from_client = |awaited, limit_ms| Step::Read(Wait { awaited, limit_ms, reads_broker });
-        if let Some(limit_ms) = self.glance_ms() {
+        if let Some(limit_ms) = self.glance_ms(site) {
             return from_client(Awaited::Glance, limit_ms);
         }
         if !self.is_broker_flushed && self.broker != Broker::Gone {
@@ -103,7 +113,14 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             || matches!(self.list, List::Wanted | List::Asked { .. })
             || !self.gateway.in_flight.is_empty();
         match self.end {
-            _ if is_due && is_wanted => Step::Read(self.wait_for_response()),
+            _ if is_due && is_wanted => {
+                let mut wait = self.wait_for_response();
+                if merges_clients(site) {
+                    wait.limit_ms =
+                        wait.limit_ms.saturating_sub(self.merging.silence_ms(site.now_ms()));
+                }
+                Step::Read(wait)
+            }
             None if self.is_within_request() => {
                 from_client(Awaited::RestOfRequest, self.timeouts.client_ms)
             }
@@ -132,12 +149,16 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     }
 
     /// Returns the time for which more bytes of the client come before a flush or a response.
-    fn glance_ms(&self) -> Option<u32> {
+    fn glance_ms(&self, site: &impl Site<B>) -> Option<u32> {
         let is_taking = matches!(self.client, Client::Sending)
             && self.end.is_none()
             && self.waiting().is_none()
             && !self.gateway.requests.is_paused
             && !self.deadline.has_passed();
+        // Bytes of merged clients end the wait for a response, so this glance only lets requests share a flush.
+        if merges_clients(site) && self.is_response_due() {
+            return (is_taking && !self.is_broker_flushed).then_some(0);
+        }
         let can_pass = self.gateway.request.is_some() || self.last_api == ApiKey::PRODUCE;
         (is_taking && can_pass).then_some(if self.is_within_request() { GLANCE_MS } else { 0 })
     }
@@ -146,11 +167,12 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         if !self.has_responded {
             return self.wait_for_broker();
         }
-        let oldest = self.gateway.in_flight.front().map(|request| request.ids.api_key);
+        let oldest = self.gateway.in_flight.front();
         let can_take_long = self.phase == Phase::Relaying
             && self.gateway.response.is_none()
-            && !matches!(self.list, List::Asked { .. })
-            && oldest.is_some_and(|api| api != ApiKey::PRODUCE);
+            && oldest.is_some_and(|request| {
+                request.recipient != Recipient::Gateway && request.ids.api_key != ApiKey::PRODUCE
+            });
         let (limit_ms, after_client_ms) = match self.limit_ms(Peer::Broker) {
             // A client that has left must not keep its connection for minutes.
             _ if can_take_long => (self.timeouts.response_ms, self.timeouts.client_ms),

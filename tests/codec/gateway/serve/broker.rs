@@ -51,6 +51,8 @@ pub(super) struct Cluster {
     pub(super) queue_rate: Option<usize>,
     /// `true` if the transport cannot close its sending side.
     pub(super) lacks_shutdown: bool,
+    /// `true` if the transport can be written to while a response is due.
+    pub(super) survives_cancelled_reads: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -336,7 +338,8 @@ impl Read for Connection<'_> {
         let len = poll_fn(|_| {
             self.catch_up();
             // The tickets of TLS come before the first response.
-            self.is_torn |= !self.has_responded || !self.incoming.is_empty();
+            self.is_torn |= !self.has_responded
+                || !self.incoming.is_empty() && !self.world.cluster().survives_cancelled_reads;
             match self.incoming.front_mut() {
                 Some((at, bytes)) if self.world.has_reached(*at) => {
                     let len = bytes.len().min(buffer.len()).min(self.world.cluster().read_len);
@@ -359,7 +362,10 @@ impl Write for Connection<'_> {
         assert!(!self.is_torn, "a read was cancelled while bytes were due");
         assert!(self.end_at.is_none(), "the sending side is closed");
         let unread: usize = self.incoming.iter().map(|(_, bytes)| bytes.len()).sum();
-        assert!(unread < 1_000, "a broker does not read while it writes a large response");
+        assert!(
+            unread < 1_000 || self.world.cluster().survives_cancelled_reads,
+            "a broker does not read while it writes a large response"
+        );
         let rate = self.world.cluster().rate;
         let len = bytes.len().min(rate.unwrap_or(13));
         self.unflushed.extend(&bytes[..len]);
