@@ -22,14 +22,16 @@ pub const PENALTY_MS: u32 = 5_000;
 pub type Buffers = [[u8; BUFFER]; 2];
 
 /// A socket with a client.
-pub struct Client {
+pub struct ClientSocket {
     pub socket: TcpSocket<'static>,
     pub ends: Ends,
     pub head: Head,
-    /// The end of a response that [waits at the gateway](crate::turn::Wait::AtGateway).
+    /// The end of a response that [waits at the gateway](crate::turn::Turn::wait_at_gateway).
     pub last_byte: Option<u8>,
     /// The time from its request until that byte is due.
     pub wait_ms: u16,
+    /// `true` once the client has sent a record with acks 0, which it would not repeat.
+    pub uses_acks_0: bool,
 }
 
 /// The fate of a client's socket.
@@ -45,7 +47,7 @@ pub enum Outcome {
 
 /// Serves one client after the other, on any port.
 #[embassy_executor::task(pool_size = SOCKETS)]
-pub async fn run(shared: &'static Shared, index: usize, buffers: &'static mut Buffers) {
+pub async fn run(shared: &'static Shared, index: u8, buffers: &'static mut Buffers) {
     let [incoming, outgoing] = buffers;
     let mut socket = TcpSocket::new(shared.network, incoming, outgoing);
     loop {
@@ -55,8 +57,14 @@ pub async fn run(shared: &'static Shared, index: usize, buffers: &'static mut Bu
         if shared.pool.borrow_mut().handle_arrival(address) {
             sleep(PENALTY_MS).await;
         }
-        let mut client =
-            Client { socket, ends, head: Head::default(), last_byte: None, wait_ms: 0 };
+        let mut client = ClientSocket {
+            socket,
+            ends,
+            head: Head::default(),
+            last_byte: None,
+            wait_ms: 0,
+            uses_acks_0: false,
+        };
         let mut outcome = Outcome::Stay;
         while matches!(outcome, Outcome::Stay | Outcome::MayLeave) {
             match select(client.read_start(), shared.door.make_room()).await {
@@ -76,8 +84,12 @@ pub async fn run(shared: &'static Shared, index: usize, buffers: &'static mut Bu
                 }
             }
             let asked_at = Instant::now();
-            (client, outcome) =
-                poll_fn(|task| shared.pool.borrow_mut().poll_return(index, task)).await;
+            (client, outcome) = poll_fn(|task| {
+                // The turn of a client that streams would otherwise never end.
+                let may_go_on = asked_at.elapsed() < MIN_STAY || !shared.door.is_anyone_overdue();
+                shared.pool.borrow_mut().poll_return(index, may_go_on, task)
+            })
+            .await;
             client.finish_response(asked_at).await;
             if outcome == Outcome::MayLeave
                 && Instant::now() >= stays_until
@@ -90,13 +102,13 @@ pub async fn run(shared: &'static Shared, index: usize, buffers: &'static mut Bu
         if shared.door.has_vanished(ends) {
             Cut::Vanished.log(Some(address));
         }
-        shared.pool.borrow_mut().handle_departure(index);
+        shared.pool.borrow_mut().monitor.clients -= 1;
         socket = client.socket;
         shared.door.close(&mut socket, ends, outcome == Outcome::Reset).await;
     }
 }
 
-impl Client {
+impl ClientSocket {
     /// Reads a head, and waits for as much of the rest as surely fits, so that half of a short request takes no connection.
     async fn read_start(&mut self) -> Next {
         // A socket that has bytes cannot wake its task for further ones.

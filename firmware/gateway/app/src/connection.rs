@@ -1,21 +1,17 @@
-//! The task of a connection to a broker. To `Gateway::serve`, all clients that take turns on it look like one.
+//! The task of a connection to a broker. It merges its clients into the one of `Gateway::serve`.
 
 use crate::pool::Pool;
+use crate::schedule::IN_FLIGHT;
 use crate::settings::{self, CONNECTIONS, MAX_BROKERS};
 use crate::{Shared, apis, door, uplink};
+use core::convert::Infallible;
 use core::future::poll_fn;
 use core::task::{Context, Poll};
 use embassy_futures::select::{Either, select};
-use embassy_net::tcp;
-use embassy_time::{Instant, Timer};
+use embassy_time::Instant;
 use embedded_io_async::{ErrorType, Read, Write};
-use kafka_codec::gateway::{Brokers, Gateway, Site, Timeouts};
+use kafka_codec::gateway::{Brokers, End, Gateway, Site, Timeouts};
 use kafka_codec::{ErrorCode, Event, Value};
-
-/// The number of requests in flight, which lets the smallest Produce requests fill the window.
-const IN_FLIGHT: usize = 48;
-/// The time within which a client with a backlog refills its socket.
-const LOCAL_ROUND_TRIP_MS: u8 = 15;
 
 /// Connects for one port after the other.
 #[embassy_executor::task(pool_size = CONNECTIONS)]
@@ -62,33 +58,37 @@ impl Clients {
 }
 
 impl ErrorType for Clients {
-    type Error = tcp::Error;
+    type Error = Infallible;
 }
 
 impl Read for Clients {
-    async fn read(&mut self, buffer: &mut [u8]) -> Result<usize, tcp::Error> {
-        for _ in 0..LOCAL_ROUND_TRIP_MS {
-            if !self.shared.pool.borrow_mut().awaits_backlog(self.index) {
-                break;
+    fn read(&mut self, buffer: &mut [u8]) -> impl Future<Output = Result<usize, Infallible>> {
+        let clients = *self;
+        self.until(move |pool, task| {
+            // Bytes of a client make `serve` cancel its read from the broker.
+            #[cfg(tls)]
+            if clients.shared.records[clients.index].get().is_within_record() {
+                return Poll::Pending;
             }
-            Timer::after_millis(1).await;
-        }
-        self.until(|pool, task| pool.poll_read(self.index, buffer, task)).await
+            pool.poll_read(clients.index, buffer, task).map(Ok)
+        })
     }
 }
 
 impl Write for Clients {
-    fn write(&mut self, bytes: &[u8]) -> impl Future<Output = Result<usize, tcp::Error>> {
-        self.until(|pool, task| pool.poll_write(self.index, bytes, task))
+    fn write(&mut self, bytes: &[u8]) -> impl Future<Output = Result<usize, Infallible>> {
+        self.until(|pool, task| pool.poll_write(self.index, bytes, task).map(Ok))
     }
 
     // A socket delivers its last bytes after the turn.
-    async fn flush(&mut self) -> Result<(), tcp::Error> {
+    async fn flush(&mut self) -> Result<(), Infallible> {
         Ok(())
     }
 }
 
 impl Site<MAX_BROKERS> for Clients {
+    const MERGES_CLIENTS: bool = true;
+
     fn with_brokers<R>(&self, access: impl FnOnce(&mut Brokers<'_, MAX_BROKERS>) -> R) -> R {
         access(&mut self.shared.brokers.borrow_mut())
     }
@@ -117,11 +117,11 @@ impl Site<MAX_BROKERS> for Clients {
         Ok(self.shared.pool.borrow_mut().inspect(self.index, event))
     }
 
-    // `serve` polls this exactly while it is between two requests, and no response is due.
-    fn evict(&self) -> impl Future<Output = ()> {
-        self.until(|pool, task| {
-            pool.handle_idle(self.index, task);
-            Poll::Pending
-        })
+    fn handle_request_end(&self) {
+        self.shared.pool.borrow_mut().handle_request_end(self.index);
+    }
+
+    fn handle_response_end(&self, end: Option<End>) {
+        self.shared.pool.borrow_mut().handle_response_end(self.index, end);
     }
 }

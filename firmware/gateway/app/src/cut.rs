@@ -16,7 +16,10 @@ pub enum Cut {
     Misdirected,
     Unserved,
     Stalled,
-    // These end a connection, and the socket of a client that has begun a turn on it.
+    FailedRecord,
+    Behind,
+    Unanswered,
+    // These end a connection, and the sockets of the clients that have requests in flight on it.
     Share,
     LongPoll,
     SilentBroker,
@@ -30,7 +33,11 @@ impl Cut {
     /// Logs the cut, with the address of its client if it has one.
     pub fn log(self, client: Option<Ipv4Addr>) {
         let level = match self {
-            Self::Stalled | Self::Share | Self::LongPoll | Self::SilentBroker => Level::Warn,
+            Self::Stalled
+            | Self::FailedRecord
+            | Self::Share
+            | Self::LongPoll
+            | Self::SilentBroker => Level::Warn,
             // The others are part of normal operation, or their cause has its own warning.
             _ => Level::Info,
         };
@@ -47,15 +54,18 @@ impl fmt::Display for Cut {
             Self::IdleSocketNeeded => "it is idle, and another client needs its socket",
             Self::BusySocketNeeded => "it has had its time, and another client needs its socket",
             Self::Abandoned => "it has left before its turn",
-            Self::Misdirected => "its broker is not the leader or coordinator, so it has to connect again",
+            Self::Misdirected => {
+                "its broker is not the leader or coordinator, so it has to connect again"
+            }
             Self::Unserved => "it is turned away, since no connection to its broker opens",
             Self::Stalled => "the client has stalled",
-            Self::Share => "it is cut, since its address keeps others waiting beyond its share",
+            Self::FailedRecord => "its record with acks 0 has failed, so it has to connect again",
+            Self::Behind => "its Fetch is behind a long response, so it has to connect again",
+            Self::Unanswered => "it has left, and its response is 10 s late",
+            Self::Share => "its long response keeps others waiting beyond its share, so it is cut",
             Self::LongPoll => "its long poll keeps others waiting, so it is cut",
             Self::SilentBroker => "its broker is silent while others wait, so it is cut",
-            Self::Unwanted => {
-                "it has left and its broker is 10 s late, so the connection is dropped; a router may have forgotten it"
-            }
+            Self::Unwanted => "nobody wants a late response, so the connection is dropped",
             Self::Moved => "a connection closes, since it is needed for another broker",
             Self::Unused => "a connection closes, since no client uses it",
             Self::Outage => "an idle connection closes, since a router may forget it in the outage",

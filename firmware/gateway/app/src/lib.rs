@@ -1,11 +1,11 @@
-//! A gateway for a site. Clients on the local network speak plaintext to it, without credentials, and take turns on a few
+//! A gateway for a site. Clients on the local network speak plaintext to it, without credentials, and share a few
 //! connections to the brokers. It passes only the allowed topics, and uses TLS and a login, as `settings.toml` says.
 //!
 //! A board sets up its hardware, and calls [`Gateway::run`].
 #![cfg_attr(not(test), no_std)]
 
 // `door` gives each client a socket, whose task in `client` reads the start of a `request`. It then lends the socket to the
-// `pool` for a `turn`. The `schedule` decides which `connection` serves that turn, and each connection reaches its broker
+// `pool` for a `turn`. The `schedule` decides which `connection` passes its requests, and each connection reaches its broker
 // through an `uplink`. `interface` adapts the driver to a real network. `monitor` and `cut` tell the operator how all of that goes.
 
 mod apis;
@@ -56,6 +56,8 @@ struct Shared {
     pool: &'static RefCell<Pool>,
     neighbours: &'static Neighbours,
     names: uplink::Names,
+    #[cfg(tls)]
+    records: [core::cell::Cell<uplink::Records>; CONNECTIONS],
     #[cfg_attr(not(any(tls, sasl)), expect(dead_code))]
     random: RefCell<Random>,
     #[cfg(sasl)]
@@ -98,6 +100,8 @@ impl<D: Driver> Gateway<D> {
             pool,
             neighbours,
             names: Default::default(),
+            #[cfg(tls)]
+            records: core::array::from_fn(|_| Default::default()),
             random: RefCell::new(random),
             #[cfg(sasl)]
             key: Default::default(),
@@ -145,7 +149,7 @@ impl Shared {
         spawner.spawn(uplink::keep_time(self.network).unwrap());
         (0..CONNECTIONS).for_each(|index| spawner.spawn(connection::run(self, index).unwrap()));
         for (index, buffers) in BUFFERS.take().iter_mut().enumerate() {
-            spawner.spawn(client::run(self, index, buffers).unwrap());
+            spawner.spawn(client::run(self, index as u8, buffers).unwrap());
         }
     }
 

@@ -1,7 +1,7 @@
 //! Tells the operator about the uplink, the load, and settings that are too low.
 
 use crate::log;
-use crate::schedule::{Ms, Schedule};
+use crate::schedule::{Ms, Schedule, State};
 use crate::settings::{CONNECTIONS, FIRST_PORT, HOST, SOCKETS};
 use core::net::Ipv4Addr;
 use embassy_net::Stack;
@@ -24,6 +24,8 @@ pub struct Monitor {
     /// The time of the last bytes from any broker.
     responded_at: Ms,
     pub is_uplink_down: bool,
+    /// For each connection, `true` if TCP has acknowledged all its bytes. A late response is then no sign of an outage.
+    pub is_acknowledged: [bool; CONNECTIONS],
     request_bytes: u64,
     response_bytes: u64,
     refusals: u64,
@@ -69,6 +71,7 @@ impl Monitor {
             clients: 0,
             responded_at: 0,
             is_uplink_down: false,
+            is_acknowledged: [false; _],
             request_bytes: 0,
             response_bytes: 0,
             refusals: 0,
@@ -99,8 +102,12 @@ impl Monitor {
         self.request_bytes += len as u64;
     }
 
-    pub fn handle_response_bytes(&mut self, len: usize, now: Ms) {
+    pub fn handle_response_bytes(&mut self, len: usize) {
         self.response_bytes += len as u64;
+    }
+
+    /// Notes that a broker has responded.
+    pub fn handle_response(&mut self, now: Ms) {
         self.responded_at = now;
         if self.is_uplink_down {
             self.is_uplink_down = false;
@@ -122,14 +129,24 @@ impl Monitor {
         self.is_uplink_down = true;
     }
 
+    pub const fn responded_at(&self) -> Ms {
+        self.responded_at
+    }
+
     /// Logs what is due after a tick.
     pub fn report(&mut self, schedule: &Schedule<SOCKETS, CONNECTIONS>, lacks_sockets: bool) {
         let quiet = schedule.now() - self.responded_at;
-        if quiet.min(schedule.longest_silence()) >= OUTAGE {
-            self.is_uplink_down = true;
-            log::warn(format_args!(
-                "no broker responds; the uplink may be down, or a router has forgotten the connections"
-            ));
+        for index in (0..CONNECTIONS).filter(|index| schedule.lateness(*index) >= OUTAGE) {
+            if self.is_acknowledged[index] && schedule.state(index) == State::Open {
+                log::warn(format_args!(
+                    "a broker delays a response and those behind it; it may be throttling, or waiting for a replica"
+                ));
+            } else if quiet >= OUTAGE {
+                self.is_uplink_down = true;
+                log::warn(format_args!(
+                    "no broker responds; the uplink may be down, or a router has forgotten the connections"
+                ));
+            }
         }
         if lacks_sockets && quiet <= RECENTLY {
             log::warn(format_args!(
@@ -138,12 +155,12 @@ impl Monitor {
         }
         if schedule.are_joins_stuck() && !self.is_uplink_down {
             log::warn(format_args!(
-                "only {} consumers can join their groups at a time; raise `connections` above the number of members",
+                "only {} consumers can join their groups at a time; raise `connections` above the members of all groups together",
                 CONNECTIONS - 1
             ));
         }
         if schedule.now().is_multiple_of(STATUS_INTERVAL) {
-            if schedule.waiting() > LONG_QUEUE && quiet <= RECENTLY {
+            if schedule.waiting().len() > LONG_QUEUE && quiet <= RECENTLY {
                 log::warn(format_args!(
                     "many clients wait for a turn; raise `connections`, unless the link is full"
                 ));
@@ -158,8 +175,8 @@ impl Monitor {
                 "clients: {} of {SOCKETS}, waiting: {}, connections: {} of {CONNECTIONS}, bytes sent: {}, bytes received: {}, \
                 requests refused: {}, clients turned away: {}, handshakes: {}",
                 self.clients,
-                schedule.waiting(),
-                schedule.open(),
+                schedule.waiting().len(),
+                schedule.count_in(State::Open),
                 self.request_bytes,
                 self.response_bytes,
                 self.refusals,

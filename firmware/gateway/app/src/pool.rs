@@ -1,31 +1,34 @@
 //! Holds the sockets that clients have lent for their turns, and carries out the schedule's decisions.
 
-use crate::client::{Client, Outcome, PENALTY_MS};
+use crate::client::{ClientSocket, Outcome, PENALTY_MS};
 use crate::cut::Cut;
 use crate::log;
 use crate::monitor::Monitor;
 use crate::request::Request;
-use crate::schedule::{Ms, Schedule, State, Verdict};
+use crate::schedule::{Ms, Schedule, State};
 use crate::settings::{CONNECTIONS, FIRST_PORT, SOCKETS};
-use crate::turn::{Delivery, Turn, copy};
+use crate::turn::{Turn, copy};
+use crate::uplink::WINDOW;
 use core::net::Ipv4Addr;
 use core::task::{Context, Poll, ready};
-use embassy_net::tcp;
 use embassy_sync::waitqueue::WakerRegistration;
+use kafka_codec::api::fetch::{self, FetchRequest};
+use kafka_codec::api::{metadata::MetadataRequest, produce::ProduceRequest};
 use kafka_codec::gateway::{End, Stop};
 use kafka_codec::schema::Role;
-use kafka_codec::{Event, Value};
+use kafka_codec::{Event, EventKind, Value};
 
-/// ApiVersions 0, which every broker answers. The response proves that a connection works, and that the broker has read
-/// all before it.
-const PROBE: &[u8] = b"\0\0\0\x0a\0\x12\0\0\0\0\0\0\xff\xff";
+/// ApiVersions 0, which every broker answers. It makes a connection log in, and its response proves that the connection works.
+const GREETING: &[u8] = b"\0\0\0\x0a\0\x12\0\0\0\0\0\0\xff\xff";
+/// The limit on `max_bytes` in a Fetch. A consumer that is behind would ask for more than can pass before its timeout.
+const MAX_FETCH_BYTES: i32 = 4 * WINDOW as i32;
 
 pub struct Pool {
     schedule: Schedule<SOCKETS, CONNECTIONS>,
     pub monitor: Monitor,
     loans: [Loan; SOCKETS],
-    /// For each connection with a probe in flight, the bytes of it that are unsent.
-    probes: [Option<&'static [u8]>; CONNECTIONS],
+    /// For each connection, the bytes of the greeting that are unsent.
+    greetings: [&'static [u8]; CONNECTIONS],
     wakers: [WakerRegistration; CONNECTIONS],
     /// The address of the last client that has cost a connection, and the time of that.
     offender: Option<(Ipv4Addr, Ms)>,
@@ -34,11 +37,9 @@ pub struct Pool {
     is_starting: bool,
 }
 
-/// The place for the turn of one socket.
+/// The place for the turn of one socket. The turn is over once the schedule no longer has its client.
 struct Loan {
     turn: Option<Turn>,
-    /// The result, once the turn is over.
-    outcome: Option<Outcome>,
     waker: WakerRegistration,
 }
 
@@ -47,9 +48,8 @@ impl Pool {
         Self {
             schedule: Schedule::new(FIRST_PORT),
             monitor: Monitor::new(),
-            loans: [const { Loan { turn: None, outcome: None, waker: WakerRegistration::new() } };
-                _],
-            probes: [None; _],
+            loans: [const { Loan { turn: None, waker: WakerRegistration::new() } }; _],
+            greetings: [&[]; _],
             wakers: [const { WakerRegistration::new() }; _],
             offender: None,
             is_starting: false,
@@ -58,26 +58,69 @@ impl Pool {
 
     /// Lets time pass. `lacks_sockets` is `true` if a client has waited too long for one.
     pub fn tick(&mut self, lacks_sockets: bool) {
-        // Responding to clients that have timed out would make further ones time out.
-        for (client, loan) in self.loans.iter_mut().enumerate() {
-            if loan.turn.as_ref().is_some_and(Turn::is_abandoned)
-                && self.schedule.is_overdue(client)
+        self.schedule.handle_tick();
+        for client in clients() {
+            let Some(turn) = self.turn(Some(client)) else { continue };
+            let (is_awaited, conduct) = (turn.handle_tick(), turn.conduct());
+            if let Some(index) = self.schedule.connection_of(client)
+                && is_awaited
             {
-                self.schedule.handle_departure(client);
-                loan.turn_away(Cut::Abandoned);
+                self.handle_client_progress(index, client);
+            }
+            if let Some(reason) = self.schedule.client_verdict(client, conduct) {
+                self.cut(client, reason);
             }
         }
-        self.schedule.handle_tick();
         self.monitor.report(&self.schedule, lacks_sockets);
-        self.wake_connections();
+        self.dispatch();
     }
 
-    fn wake_connections(&mut self) {
+    fn dispatch(&mut self) {
+        let turn = |client| self.loans[usize::from(client)].turn.as_ref();
+        self.schedule.dispatch(|client| turn(client).is_some_and(Turn::is_whole));
         self.wakers.iter_mut().for_each(WakerRegistration::wake);
+    }
+
+    /// Notes that a connection has waited for a client, and not for its broker, if the oldest request is that client's.
+    fn handle_client_progress(&mut self, index: usize, client: u8) {
+        let is_oldest = match self.schedule.sender(index) {
+            Some(sender) if sender == client => self.schedule.in_flight(index, client).0 == 1,
+            _ => self.schedule.receiver(index) == Some(client),
+        };
+        if is_oldest {
+            self.schedule.handle_progress(index, 0);
+        }
+    }
+
+    /// Resets a client, and logs why.
+    fn cut(&mut self, client: u8, reason: Cut) {
+        let address = self.turn(Some(client)).map(|turn| turn.address());
+        reason.log(address);
+        if reason == Cut::Stalled {
+            self.offender = address.zip(Some(self.schedule.now()));
+        }
+        self.end_turn(client, Outcome::Reset);
+    }
+
+    /// Ends a turn before its last response.
+    fn end_turn(&mut self, client: u8, outcome: Outcome) {
+        self.schedule.forget(client);
+        if let Some(turn) = self.turn(Some(client)) {
+            turn.end = Some(outcome);
+        }
+        self.wake(Some(client));
+    }
+
+    fn wake(&mut self, client: Option<u8>) {
+        client.into_iter().for_each(|client| self.loans[usize::from(client)].waker.wake());
+    }
+
+    fn turn(&mut self, client: Option<u8>) -> Option<&mut Turn> {
+        self.loans[usize::from(client?)].turn.as_mut()
     }
 }
 
-/// The calls of a socket's task. `index` is that of the socket.
+/// The calls of a socket's task. `client` is the index of the socket.
 impl Pool {
     /// Counts a new client. Returns `true` if its address has just cost a connection, and may do so again.
     pub fn handle_arrival(&mut self, address: Ipv4Addr) -> bool {
@@ -87,29 +130,40 @@ impl Pool {
         })
     }
 
-    pub fn lend(&mut self, index: usize, client: Client, request: Request) {
-        self.schedule.handle_request(
-            index,
-            *client.ends.address.ip(),
-            client.ends.port,
-            request.kind,
-        );
-        self.monitor.handle_request(client.ends.port);
-        self.loans[index].turn = Some(Turn::new(client, request));
-        self.wake_connections();
+    pub fn lend(&mut self, client: u8, socket: ClientSocket, request: Request) {
+        self.loans[usize::from(client)].turn = Some(Turn::new(socket, request));
+        self.enqueue(client);
     }
 
-    pub fn poll_return(&mut self, index: usize, task: &mut Context<'_>) -> Poll<(Client, Outcome)> {
-        let loan = &mut self.loans[index];
+    /// Returns the socket after its turn. Until then, further requests can join the turn if `may_go_on`.
+    pub fn poll_return(
+        &mut self,
+        client: u8,
+        may_go_on: bool,
+        task: &mut Context<'_>,
+    ) -> Poll<(ClientSocket, Outcome)> {
+        let loan = &mut self.loans[usize::from(client)];
         loan.waker.register(task.waker());
-        let result =
-            loan.outcome.take().and_then(|outcome| Some((loan.turn.take()?.client, outcome)));
-        result.map_or(Poll::Pending, Poll::Ready)
+        match self.schedule.connection_of(client) {
+            _ if self.schedule.waiting().contains(&client) => {}
+            Some(index) if !may_go_on || self.schedule.sender(index) == Some(client) => {}
+            Some(_) if loan.turn.as_mut().is_some_and(|turn| turn.try_next(task)) => {
+                self.enqueue(client)
+            }
+            Some(_) => {}
+            None => {
+                let result = loan.turn.take().map(|turn| (turn.outcome(), turn.client));
+                return result.map_or(Poll::Pending, |(outcome, it)| Poll::Ready((it, outcome)));
+            }
+        }
+        Poll::Pending
     }
 
-    pub fn handle_departure(&mut self, index: usize) {
-        self.monitor.clients -= 1;
-        self.schedule.handle_departure(index);
+    fn enqueue(&mut self, client: u8) {
+        let Some(turn) = &self.loans[usize::from(client)].turn else { return };
+        self.schedule.handle_request(client, turn.address(), turn.client.ends.port, turn.kind());
+        self.monitor.handle_request(turn.client.ends.port);
+        self.dispatch();
     }
 }
 
@@ -123,8 +177,8 @@ impl Pool {
     /// Returns the port for which the connection has to open.
     pub fn poll_wanted(&mut self, index: usize) -> Poll<u16> {
         // No client takes part in the handshake, so none can cancel it by timing out.
-        self.probes[index] = Some(PROBE);
-        if self.is_starting && self.schedule.opening() > 0 {
+        self.greetings[index] = GREETING;
+        if self.is_starting && self.schedule.count_in(State::Opening) > 0 {
             return Poll::Pending;
         }
         self.schedule.begin_opening(index).map_or(Poll::Pending, Poll::Ready)
@@ -137,186 +191,192 @@ impl Pool {
 
     /// Takes bytes from the socket of a connection. TLS and the filter can keep them from the client for long.
     pub fn handle_broker_bytes(&mut self, index: usize, len: usize) {
-        if let Some(turn) = self.turn(index) {
+        if self.schedule.state(index) == State::Open {
+            self.schedule.handle_progress(index, len);
+        }
+        if let Some(turn) = self.turn(self.schedule.receiver(index)) {
             turn.handle_broker_bytes(len);
-            self.schedule.handle_progress(index);
         }
     }
 
-    pub fn awaits_backlog(&mut self, index: usize) -> bool {
-        self.turn(index).is_some_and(|turn| turn.awaits_backlog())
-    }
-
+    /// Reads the request that is passing. Returns 0 if its client is gone, so that no other one completes it.
     pub fn poll_read(
         &mut self,
         index: usize,
         buffer: &mut [u8],
         task: &mut Context<'_>,
-    ) -> Poll<Result<usize, tcp::Error>> {
-        let do_others_wait = self.schedule.waiting() > 0;
-        let len = match (self.probes[index], self.turn(index)) {
-            (Some([]), _) | (None, None) => return Poll::Pending,
-            (Some(unsent), _) => {
-                let len = copy(unsent, buffer);
-                self.probes[index] = Some(&unsent[len..]);
+    ) -> Poll<usize> {
+        let len = match (self.greetings[index], self.schedule.sender(index)) {
+            ([], None) if self.schedule.is_passing(index) => 0,
+            ([], None) => return Poll::Pending,
+            ([], sender @ Some(client)) => {
+                let read = self.turn(sender).map(|turn| turn.poll_read(buffer, task));
+                let len = ready!(read.unwrap_or(Poll::Ready(0)));
+                self.handle_client_progress(index, client);
                 len
             }
-            (None, Some(turn)) => ready!(turn.poll_read(buffer, do_others_wait, task))?,
+            (unsent, _) => {
+                let len = copy(unsent, buffer);
+                self.greetings[index] = &unsent[len..];
+                len
+            }
         };
-        self.schedule.handle_progress(index);
         self.monitor.handle_request_bytes(len);
-        Poll::Ready(Ok(len))
+        Poll::Ready(len)
     }
 
+    /// Writes bytes of the oldest response, or drops them if their client is gone.
     pub fn poll_write(
         &mut self,
         index: usize,
         bytes: &[u8],
         task: &mut Context<'_>,
-    ) -> Poll<Result<usize, tcp::Error>> {
-        let len = match (self.probes[index], self.turn(index)) {
-            (None, Some(turn)) => ready!(turn.poll_write(bytes, task))?,
-            (probe, _) => {
-                debug_assert!(probe.is_some(), "a turn ends only when no response is due");
-                bytes.len()
-            }
+    ) -> Poll<usize> {
+        let receiver = self.schedule.receiver(index);
+        let written = match self.turn(receiver) {
+            Some(turn) => ready!(turn.poll_write(bytes, task)),
+            None => None,
         };
-        self.schedule.handle_progress(index);
-        self.monitor.handle_response_bytes(len, self.schedule.now());
-        Poll::Ready(Ok(len))
+        // Skipping a response of the usual size is cheaper than a new connection.
+        if let (None, Some(client)) = (written, receiver)
+            && self.schedule.is_download(index)
+        {
+            self.end_turn(client, Outcome::Reset);
+        }
+        let len = written.unwrap_or(bytes.len());
+        self.monitor.handle_response_bytes(len);
+        self.monitor.handle_response(self.schedule.now());
+        Poll::Ready(len)
     }
 
+    /// Takes a field of a request or a response, and returns its new value if it gets one.
     pub fn inspect(&mut self, index: usize, event: &Event<'_, '_>) -> Option<Value<'static>> {
-        let are_scarce = self.schedule.are_connections_scarce();
-        self.turn(index)?.inspect(event, are_scarce)
-    }
-
-    /// Ends the turn on a connection that has passed all that it has read, and has no response due. Only this lets a
-    /// connection change clients.
-    pub fn handle_idle(&mut self, index: usize, task: &mut Context<'_>) {
-        if let Some([_, ..]) = self.probes[index] {
-            return;
-        }
-        self.probes[index] = None;
-        let do_others_wait = self.schedule.waiting() > 0;
-        match (self.schedule.state(index), self.turn(index)) {
-            (State::Opening, _) => {
-                self.is_starting = false;
-                self.schedule.handle_idle(index);
+        match event.kind {
+            EventKind::I16(ProduceRequest::acks, 0) => {
+                self.turn(self.schedule.sender(index))?.client.uses_acks_0 = true;
             }
-            (State::Serving { client, .. }, Some(turn)) => match turn.delivery {
-                Delivery::NotBegun => {}
-                Delivery::Acknowledged | Delivery::Confirming => {
-                    let outcome = turn.finish();
-                    self.loans[client].finish(outcome);
-                    self.schedule.handle_idle(index);
-                }
-                Delivery::Unconfirmed => match turn.poll_next(do_others_wait, task) {
-                    // A probe costs traffic, so the client keeps the connection while nobody else needs it.
-                    Poll::Pending => return self.schedule.handle_progress(index),
-                    Poll::Ready(Some(_)) => {}
-                    Poll::Ready(None) => {
-                        turn.delivery = Delivery::Confirming;
-                        self.probes[index] = Some(PROBE);
-                    }
-                },
-            },
-            _ => return,
-        }
-        self.wake_connections();
-    }
-
-    /// Resets a client that has stalled. It is ready when the connection itself has to be dropped.
-    pub fn poll_cut(&mut self, index: usize) -> Poll<()> {
-        // A router forgets its connections in an outage, so each one would later cost a client its timeout.
-        if self.monitor.is_uplink_down && self.schedule.state(index) == State::Idle {
-            Cut::Outage.log(None);
-            return Poll::Ready(());
-        }
-        if let Some(awaited) = self.turn(index).map(|turn| turn.awaited()) {
-            self.schedule.handle_wait(index, awaited);
-        }
-        match (self.schedule.verdict(index), self.turn(index)) {
-            (Verdict::DropConnection(reason), turn) => {
-                reason.log(turn.map(|turn| turn.address()));
-                if reason == Cut::Moved {
-                    self.monitor.handle_move();
-                }
-                return Poll::Ready(());
+            EventKind::I32(FetchRequest::max_bytes, most) => {
+                return Some(most.min(MAX_FETCH_BYTES).into());
             }
-            (Verdict::DropClient(reason), Some(turn)) => {
-                turn.cut(reason);
-                self.offender = Some((turn.address(), self.schedule.now()));
+            EventKind::I32(FetchRequest::max_wait_ms, ms @ 1..)
+                if !self.schedule.try_poll(index, ms as Ms) =>
+            {
+                self.turn(self.schedule.sender(index))?.wait_at_gateway(ms);
+                return Some(0_i32.into());
+            }
+            EventKind::Null(field) if field == MetadataRequest::topics.id() => {
+                self.schedule.handle_open_ended(index);
+            }
+            EventKind::Records(fetch::PartitionData::records, records) if records.total() > 0 => {
+                self.turn(self.schedule.receiver(index))?.wait_at_gateway(0);
             }
             _ => {}
         }
-        Poll::Pending
+        None
+    }
+
+    /// Takes a request that has passed whole. Only this lets a connection change clients, so a refused or unfinished request
+    /// is always its last one.
+    pub fn handle_request_end(&mut self, index: usize) {
+        self.wake(self.schedule.sender(index));
+        self.schedule.handle_request_end(index);
+        self.dispatch();
+    }
+
+    /// Takes the end of the oldest response. With `end`, its client has to connect again after its turn.
+    pub fn handle_response_end(&mut self, index: usize, end: Option<End>) {
+        let receiver = self.schedule.receiver(index);
+        if let Some((end, turn)) = end.zip(self.turn(receiver)) {
+            let (reason, outcome) = match end {
+                End::BrokerClosed => (Cut::FailedRecord, Outcome::Reset),
+                // Java keeps its socket when its broker gets another port, and would then ask the wrong broker for ever.
+                End::WrongBroker => (Cut::Misdirected, Outcome::Close),
+                _ => (Cut::Misdirected, Outcome::Reset),
+            };
+            reason.log(Some(turn.address()));
+            turn.end = Some(outcome);
+        }
+        self.is_starting &= self.schedule.state(index) != State::Opening;
+        self.monitor.handle_response(self.schedule.now());
+        self.schedule.handle_response_end(index);
+        self.wake(receiver);
+        self.dispatch();
+    }
+
+    /// Is ready when the connection has to be dropped.
+    pub fn poll_cut(&mut self, index: usize) -> Poll<()> {
+        // A router forgets its connections in an outage, so each one would later cost a client its timeout.
+        let is_lost = self.monitor.is_uplink_down && self.schedule.is_idle(index);
+        let Some(reason) = self.schedule.verdict(index).or(is_lost.then_some(Cut::Outage)) else {
+            return Poll::Pending;
+        };
+        reason.log(self.turn(self.schedule.receiver(index)).map(|turn| turn.address()));
+        if reason == Cut::Moved {
+            self.monitor.handle_move();
+        }
+        Poll::Ready(())
     }
 
     /// Takes the end of a connection, with its cause unless it was dropped.
     pub fn handle_end(&mut self, index: usize, end: Option<End>) {
-        let state = self.schedule.state(index);
-        let turn = self.turn(index).map(|turn| (turn.address(), turn.delivery, turn.is_cut()));
-        let outcome = match (end, turn) {
+        let sender = self.schedule.sender(index);
+        match (end, sender.zip(self.turn(sender).map(|turn| turn.address()))) {
             (
                 Some(
                     end @ (End::Client(_)
                     | End::Truncated
                     | End::Stopped(Stop { role: Role::Request, .. })),
                 ),
-                Some((address, _, is_cut)),
+                sender,
             ) => {
-                // The reset of a client that the gateway has cut is not the cause.
-                if !is_cut {
+                // A sender that the gateway has cut has its own line.
+                if let Some((client, address)) = sender {
                     log::client(address, &end);
+                    self.offender = Some((address, self.schedule.now()));
+                    self.end_turn(client, Outcome::Close);
                 }
-                self.offender = Some((address, self.schedule.now()));
                 if let End::Stopped(_) = end {
                     self.monitor.handle_refusal();
                 }
-                Outcome::Close
             }
-            (Some(End::Idle), _) => {
-                Cut::Unused.log(None);
-                Outcome::Stay
-            }
-            _ => {
-                end.into_iter().for_each(log::end);
-                if let Some((_, Delivery::NotBegun, _)) = turn {
-                    Outcome::Stay
-                } else {
-                    Outcome::Reset
-                }
-            }
-        };
-        if let State::Serving { client, .. } = state {
-            self.loans[client].finish(outcome);
+            (Some(End::Idle), _) => Cut::Unused.log(None),
+            _ => end.into_iter().for_each(log::end),
         }
-        self.schedule.handle_end(index, |client| {
-            self.loans[client].turn_away(Cut::Unserved);
-            self.monitor.handle_unserved_client();
-        });
-        if matches!(end, Some(End::Unreachable(_))) && self.schedule.open() == 0 {
+        for client in clients() {
+            let (_, own) = self.schedule.in_flight(index, client);
+            let is_untouched = sender == Some(client)
+                && self.turn(sender).is_some_and(|turn| turn.is_untouched() && turn.end.is_none());
+            match own {
+                0 => {}
+                1 if is_untouched => self.end_turn(client, Outcome::Stay),
+                _ => self.end_turn(client, Outcome::Reset),
+            }
+        }
+        if let Some(port) = self.schedule.handle_end(index) {
+            clients().for_each(|client| self.turn_away(client, port));
+        }
+        if matches!(end, Some(End::Unreachable(_))) && self.schedule.count_in(State::Open) == 0 {
             self.monitor.handle_outage();
         }
-        self.wake_connections();
+        self.dispatch();
     }
 
-    fn turn(&mut self, index: usize) -> Option<&mut Turn> {
-        let State::Serving { client, .. } = self.schedule.state(index) else { return None };
-        self.loans[client].turn.as_mut()
+    /// Resets `client` if it has waited in vain for a connection of `port`, so that it looks for another broker.
+    fn turn_away(&mut self, client: u8, port: u16) {
+        let Some(turn) = &self.loans[usize::from(client)].turn else { return };
+        let is_waiting = turn.client.ends.port == port
+            && self.schedule.waiting().contains(&client)
+            && self.schedule.connection_of(client).is_none();
+        let stays = turn.client.uses_acks_0
+            && self.schedule.outlasts_failure(client, self.monitor.responded_at());
+        if is_waiting && !stays {
+            self.cut(client, Cut::Unserved);
+            self.monitor.handle_unserved_client();
+        }
     }
 }
 
-impl Loan {
-    /// Resets a client whose turn has not begun.
-    fn turn_away(&mut self, reason: Cut) {
-        reason.log(self.turn.as_ref().map(Turn::address));
-        self.finish(Outcome::Reset);
-    }
-
-    fn finish(&mut self, outcome: Outcome) {
-        self.outcome = Some(outcome);
-        self.waker.wake();
-    }
+/// Returns the indexes of all sockets.
+fn clients() -> impl Iterator<Item = u8> {
+    (0..SOCKETS).map(|client| client as u8)
 }

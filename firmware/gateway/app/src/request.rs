@@ -32,15 +32,13 @@ pub enum Kind {
     Upload,
     /// A Fetch, which can wait for records, and can get a batch of any size.
     Fetch,
+    /// A Fetch that waits at its broker. The schedule decides that while the request passes.
+    Poll,
+    /// A request whose response has turned out to be long.
+    Download,
     /// JoinGroup or SyncGroup, whose response waits for other members.
     Join,
     Other,
-}
-
-impl Kind {
-    pub const fn can_take_long(self) -> bool {
-        matches!(self, Self::Upload | Self::Fetch | Self::Join)
-    }
 }
 
 /// The head of a client's next request, as far as it has arrived.

@@ -1,11 +1,15 @@
 //! The connections to the brokers: TCP, and TLS around it if the settings ask for that.
 
 mod names;
+#[cfg(any(tls, test))]
+mod records;
 mod tcp;
 #[cfg(tls)]
 mod tls;
 
 pub use names::Names;
+#[cfg(tls)]
+pub use records::Records;
 #[cfg(tls)]
 pub use tls::keep_time;
 

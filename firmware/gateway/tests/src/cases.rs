@@ -17,9 +17,18 @@ mod load;
 mod log;
 mod network;
 mod operation;
+mod pipelining;
 
 pub fn all() -> impl Iterator<Item = Case> {
-    [load::CASES, isolation::CASES, fairness::CASES, operation::CASES, network::CASES, log::CASES]
-        .concat()
-        .into_iter()
+    [
+        load::CASES,
+        isolation::CASES,
+        fairness::CASES,
+        operation::CASES,
+        network::CASES,
+        log::CASES,
+        pipelining::CASES,
+    ]
+    .concat()
+    .into_iter()
 }

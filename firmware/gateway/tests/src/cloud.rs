@@ -11,7 +11,8 @@ use embassy_net::tcp::{State, TcpSocket};
 use embassy_net::udp::{PacketMetadata, UdpSocket};
 use embassy_time::{Duration, Instant, Timer, with_timeout};
 use embedded_io_async::Write as _;
-use kafka_sim::{Cluster, Mechanism, Settings, Stream};
+use kafka_codec::ApiKey;
+use kafka_sim::{Cluster, Effect, Fault, Mechanism, Settings, Stream};
 use std::cell::RefCell;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::Ipv4Addr;
@@ -40,6 +41,14 @@ pub fn cluster(setup: Setup) -> Cluster {
     cluster.create_topic(UP, setup.brokers.into());
     cluster.create_topic(DOWN, 1);
     cluster.create_topic(FORBIDDEN, setup.brokers.into());
+    if setup.produce_ms > 0 {
+        let lasts = std::time::Duration::from_millis(setup.produce_ms);
+        cluster.plan([Fault {
+            lasts,
+            count: u32::MAX,
+            ..Fault::at(ApiKey::PRODUCE, Effect::Delay)
+        }]);
+    }
     for number in 0..setup.forbidden_topics {
         cluster.create_topic(&format!("office.topic-{number}"), setup.brokers.into());
     }

@@ -10,6 +10,7 @@ Options, with their defaults:
   nat=0         The mean seconds until its NAT forgets all connections, or never
   lan=0         The frames of 1,000 that the local network loses
   acks=0        The ms, up to 500, by which clients delay the acknowledgement of a lone segment
+  produce=0     The ms that a broker takes for each Produce
   brokers=3     Each leads a partition of plant.up  direct=0    With 1, clients do without the gateway
   backlog=0     The 1 KB records in plant.down      forbidden=0 Further topics that the filter forbids
   sensors=0     Up to 120 with kafka-sensor         edges=0     Up to 120 devices with kafka-edge
@@ -32,6 +33,7 @@ pub struct Setup {
     pub nat_lifetime_s: u64,
     pub local_loss_per_mille: u64,
     pub ack_delay_ms: u64,
+    pub produce_ms: u64,
     pub brokers: u16,
     pub is_direct: bool,
     pub backlog: u64,
@@ -66,6 +68,7 @@ impl Default for Setup {
             nat_lifetime_s: 0,
             local_loss_per_mille: 0,
             ack_delay_ms: 0,
+            produce_ms: 0,
             brokers: 3,
             is_direct: false,
             backlog: 0,
@@ -105,6 +108,7 @@ impl Setup {
                 ("nat", value @ ..=MONTH_S) => setup.nat_lifetime_s = value,
                 ("lan", value @ ..=1_000) => setup.local_loss_per_mille = value,
                 ("acks", value @ ..=500) => setup.ack_delay_ms = value,
+                ("produce", value @ ..=60_000) => setup.produce_ms = value,
                 ("brokers", value @ 1..=100) => setup.brokers = value as u16,
                 ("direct", value) => setup.is_direct = value > 0,
                 ("backlog", value) => setup.backlog = value,

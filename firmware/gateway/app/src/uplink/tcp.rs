@@ -3,6 +3,8 @@
 
 use crate::Shared;
 use core::cell::Cell;
+use core::future::poll_fn;
+use core::pin::pin;
 use embassy_net::tcp::{self, ConnectError, State, TcpSocket};
 use embassy_time::{Duration, with_timeout};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
@@ -67,6 +69,8 @@ impl<'m> Connect for Tcp<'m> {
         let address = address.ok_or(ErrorKind::AddrNotAvailable)?;
         self.reset().await;
         self.is_shut_down.set(false);
+        #[cfg(tls)]
+        self.shared.records[self.index].take();
         self.socket.connect((address, port)).await.map_err(|error| match error {
             ConnectError::ConnectionReset => ErrorKind::ConnectionRefused,
             ConnectError::TimedOut => ErrorKind::TimedOut,
@@ -108,14 +112,23 @@ impl Read for Connection<'_, '_> {
         if self.0.is_shut_down.get() {
             self.0.socket.close();
         }
-        let len = self.0.socket.read(buffer).await?;
-        self.0.shared.pool.borrow_mut().handle_broker_bytes(self.0.index, len);
+        let Tcp { shared, index, ref mut socket, .. } = *self.0;
+        // Each tick polls this, since the socket wakes no reader for an acknowledgement.
+        let read = poll_fn(|task| {
+            shared.pool.borrow_mut().monitor.is_acknowledged[index] = socket.send_queue() == 0;
+            pin!(socket.read(buffer)).poll(task)
+        });
+        let len = read.await?;
+        #[cfg(tls)]
+        shared.records[index].update(|records| records.after(&buffer[..len]));
+        shared.pool.borrow_mut().handle_broker_bytes(index, len);
         Ok(len)
     }
 }
 
 impl Write for Connection<'_, '_> {
     async fn write(&mut self, bytes: &[u8]) -> Result<usize, tcp::Error> {
+        self.0.shared.pool.borrow_mut().monitor.is_acknowledged[self.0.index] = false;
         // The socket would wait for ever to write nothing.
         if bytes.is_empty() { Ok(0) } else { self.0.socket.write(bytes).await }
     }

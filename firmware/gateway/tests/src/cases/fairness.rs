@@ -24,6 +24,7 @@ cases![
     beside_a_client_that_stops_reading,
     beside_half_frames,
     beside_a_trickle,
+    beside_nine_slow_senders,
     beside_forbidden_requests,
     beside_more_members_than_connections,
 ];
@@ -66,6 +67,7 @@ async fn require_service(site: &'static Site) {
         }
     });
     join_array(producers).await;
+    println!("the worst request: {} ms", worst.get());
     assert!(worst.get() <= 10_000, "a request took {} ms", worst.get());
 }
 
@@ -139,6 +141,25 @@ fn beside_a_trickle(setup: Setup) {
             Timer::after_secs(1).await;
         }
         None
+    });
+}
+
+/// These are too fast to count as stalled, and each request takes 13 s.
+fn beside_nine_slow_senders(setup: Setup) {
+    setup.run(async |site| {
+        let node = site.add_node::<10>();
+        for partition in [0, 1, 2].repeat(3) {
+            site.spawn(async move {
+                let mut peer = Peer::connect(node, site.port_of(UP, partition)).await;
+                loop {
+                    for chunk in produce(UP, partition, 0, &[0; 19_000]).chunks(150) {
+                        peer.send(chunk).await.expect("the sender has been cut");
+                        Timer::after_millis(100).await;
+                    }
+                }
+            });
+        }
+        require_service(site).await;
     });
 }
 

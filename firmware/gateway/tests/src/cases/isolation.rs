@@ -20,7 +20,7 @@ cases![
     random_clients,
     random_clients_with_loss_and_short_sessions,
     clients_keep_their_bytes_and_order_among_faulty_ones,
-    a_connection_changes_clients_only_after_acks_0_is_read,
+    a_failed_record_with_acks_0_hits_only_its_client,
     the_next_client_does_not_complete_an_unfinished_request,
     a_client_that_closes_at_once_has_its_records_stored,
     sasl_and_tokens_do_not_pass_although_the_board_adds_them,
@@ -113,7 +113,7 @@ async fn misbehave(site: &'static Site, faults: &Cell<u32>) {
     }
 }
 
-fn a_connection_changes_clients_only_after_acks_0_is_read(setup: Setup) {
+fn a_failed_record_with_acks_0_hits_only_its_client(setup: Setup) {
     setup.run(async |site| {
         let port = site.port_of(UP, 0);
         let (mut first, mut second) = (Peer::new(site, port).await, Peer::new(site, port).await);
@@ -122,7 +122,7 @@ fn a_connection_changes_clients_only_after_acks_0_is_read(setup: Setup) {
         first.send(&produce("plant.missing", 0, 0, b"lost")).await;
         Timer::after_millis(20).await;
         assert_eq!(offset_in(&second.ask(&produce(UP, 0, -1, b"1")).await.unwrap()), Some(1));
-        assert_eq!(first.receive().await, None);
+        assert_eq!((first.receive().await, site.handshakes()), (None, 1));
 
         // A later request must not overtake on another connection.
         let mut third = Peer::new(site, port).await;

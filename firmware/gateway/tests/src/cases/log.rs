@@ -63,11 +63,15 @@ fn a_client_that_makes_room_has_a_line(setup: Setup) {
 fn a_cut_long_poll_has_a_line(setup: Setup) {
     setup.run(async |site| {
         let mut consumers = Vec::new();
-        for _ in 0..4 {
+        for _ in 0..3 {
             let mut consumer = Peer::new(site, site.port_of(DOWN, 0)).await;
             consumer.send(&fetch(DOWN, 0, 0, 300_000)).await;
             consumers.push(consumer);
             Timer::after_secs(5).await;
+        }
+        // Two brokers would share the last connection.
+        for partition in 0..2 {
+            Peer::new(site, site.port_of(UP, partition)).await.ask(&api_versions()).await.unwrap();
         }
         let cut = consumers.iter().filter(|consumer| !consumer.0.may_send()).count();
         assert_eq!((cut, site.logged("its long poll keeps others waiting")), (1, 1));

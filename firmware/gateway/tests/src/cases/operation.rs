@@ -1,15 +1,16 @@
 //! Faults of the uplink and the cluster, the cost of polls, and the log.
 
 use crate::clock::now;
-use crate::cloud::{DOWN, UP};
+use crate::cloud::{DOWN, FORBIDDEN, UP};
 use crate::devices;
-use crate::peer::{Peer, api_versions, fetch, offset_in, produce};
+use crate::peer::{Peer, api_versions, fetch, offset_in, produce, receive};
 use crate::setup::Setup;
-use crate::site::{DNS_SERVER, Site};
+use crate::site::{DNS_SERVER, Site, leak};
 use embassy_futures::join::{join, join_array};
 use embassy_time::{Duration, Timer, with_timeout};
+use embedded_io_async::Write;
 use kafka_codec::ApiKey;
-use kafka_sim::Effect;
+use kafka_sim::{Effect, Fault};
 
 cases![
     an_outage_is_blamed_on_the_uplink,
@@ -23,6 +24,11 @@ cases![
     a_client_at_the_wrong_broker_has_to_connect_again,
     a_fetch_waits_at_the_broker_unless_connections_are_scarce,
     the_status_counts_clients_bytes_and_refusals,
+    clients_that_stream_make_room_for_others,
+    requests_of_clients_that_have_given_up_do_not_pass,
+    a_client_that_repeats_a_refused_request_costs_few_handshakes,
+    silent_brokers_lose_their_connections_to_clients_that_wait,
+    a_long_queue_names_its_setting,
 ];
 
 fn an_outage_is_blamed_on_the_uplink(setup: Setup) {
@@ -160,7 +166,8 @@ fn a_fetch_waits_at_the_broker_unless_connections_are_scarce(setup: Setup) {
         };
         join(join_array(clients), count).await.1
     }
-    setup.run(async |site| assert_eq!([polls::<10>(site).await, polls::<3>(site).await], [12, 3]));
+    // Three of the ten wait at the broker, and the others for 5 s at the gateway.
+    setup.run(async |site| assert_eq!([polls::<10>(site).await, polls::<3>(site).await], [10, 3]));
 }
 
 fn the_status_counts_clients_bytes_and_refusals(setup: Setup) {
@@ -176,5 +183,68 @@ fn the_status_counts_clients_bytes_and_refusals(setup: Setup) {
         let (sent, received) = (2 * api_versions().len() - "peer".len(), 2 * (8 + response.len()));
         let line = format!("clients: 1 of 32, waiting: 0, connections: 1 of 4, bytes sent: {sent}, bytes received: {received}, requests refused: 3, clients turned away: 0, handshakes: 1");
         assert_eq!(site.logged(&line), 1);
+    });
+}
+
+/// Lets a new client send the same request without a pause, until it loses its socket.
+async fn start_stream(site: &'static Site, len: usize) {
+    let mut peer = Peer::new(site, site.port_of(UP, 0)).await;
+    site.spawn(async move {
+        let request = produce(UP, 0, 1, &vec![0; len]);
+        let (mut reader, mut writer) = peer.0.split();
+        let send = async { while writer.write_all(&request).await.is_ok() {} };
+        join(send, async { while receive(&mut reader).await.is_some() {} }).await;
+    });
+}
+
+fn clients_that_stream_make_room_for_others(setup: Setup) {
+    setup.run(async move |site| {
+        join_array([(); 32].map(|()| start_stream(site, 10))).await;
+        Peer::new(site, setup.port).await.ask(&api_versions()).await.unwrap();
+        assert!(now() < 20_000, "{} ms", now());
+    });
+}
+
+fn requests_of_clients_that_have_given_up_do_not_pass(setup: Setup) {
+    Setup { round_trip_ms: 1_000, ..setup }.run(async move |site| {
+        let mut peer = Peer::new(site, site.port_of(DOWN, 0)).await;
+        peer.send(&fetch(DOWN, 0, 0, 500)).await;
+        Timer::after_secs(1).await;
+        peer.reset().await;
+        Timer::after_secs(20).await;
+        assert_eq!((site.cluster.requests(ApiKey::FETCH), site.logged("before its turn")), (0, 1));
+    });
+}
+
+fn a_client_that_repeats_a_refused_request_costs_few_handshakes(setup: Setup) {
+    Setup { round_trip_ms: 50, ..setup }.run(async move |site| {
+        let node = site.add_node::<2>();
+        while now() < 60_000 {
+            let mut peer = Peer::connect(node, setup.port).await;
+            assert_eq!(peer.ask(&produce(FORBIDDEN, 0, 1, b"forged")).await, None);
+            peer.reset().await;
+        }
+        assert!(site.handshakes() <= 13, "{} handshakes", site.handshakes());
+    });
+}
+
+fn silent_brokers_lose_their_connections_to_clients_that_wait(setup: Setup) {
+    Setup { brokers: 4, ..setup }.run(async |site| {
+        site.cluster.plan([Fault { count: 4, ..Fault::at(ApiKey::FETCH, Effect::Silence) }]);
+        for partition in 0..4 {
+            let peer = leak(Peer::new(site, site.port_of(UP, partition)).await);
+            peer.send(&fetch(UP, partition, 0, 0)).await;
+        }
+        Timer::after_secs(10).await;
+        Peer::new(site, site.port_of(UP, 0)).await.ask(&api_versions()).await.unwrap();
+        assert!(now() < 100_000 && site.logged("its broker is silent") > 0, "{} ms", now());
+    });
+}
+
+fn a_long_queue_names_its_setting(setup: Setup) {
+    setup.run(async |site| {
+        join_array([(); 24].map(|()| start_stream(site, 16_000))).await;
+        Timer::after_secs(61).await;
+        assert_eq!(site.logged("many clients wait for a turn; raise `connections`"), 1);
     });
 }

@@ -1,0 +1,196 @@
+//! Gives connections to requests, and ports to connections: the first five rules of the schedule.
+
+use super::{Connection, Kind, Ms, Requester, Schedule, State};
+use super::{OVERDUE, PATIENCE, RUN, SILENCE, TICK};
+use core::net::Ipv4Addr;
+
+/// The use of a connection that can go to another port, from the one that is missed most.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Use {
+    Busy,
+    Idle,
+    LongPoll,
+    /// Its port has another connection.
+    Surplus,
+    /// Its clients can use any other connection.
+    FirstPort,
+    Closed,
+}
+
+impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
+    /// Lets each request begin that can, and opens connections for the others. `is_whole` returns `true` for a client whose
+    /// request lies whole in its socket.
+    pub fn dispatch(&mut self, is_whole: impl Fn(u8) -> bool) {
+        // Nothing passes on these, since an earlier request waits until they are free.
+        let (mut reserved, mut position) = ([false; N], 0);
+        while let Some(&client) = self.queue.get(position) {
+            position += 1;
+            let (request @ Requester { port, kind, .. }, is_whole) =
+                (*self.client(client), is_whole(client));
+            if !self.is_within_share(request.address, kind, is_whole) {
+                continue;
+            }
+            // A request on another connection could overtake the client's earlier ones.
+            let own = self.connection_of(client);
+            let can_begin = |index: usize| !reserved[index] && self.takes(index, client, is_whole);
+            let best = (0..N)
+                .filter(|index| own.is_none_or(|own| own == *index))
+                .filter(|index| self.flows(&self.connections[*index], port))
+                .min_by_key(|index| (!can_begin(*index), self.connections[*index].owners.len()));
+            match best {
+                Some(index) if can_begin(index) => {
+                    position -= 1;
+                    self.queue.remove(position);
+                    self.begin(index, client);
+                    continue;
+                }
+                Some(index) => reserved[index] = true,
+                None => {}
+            }
+            let enough = if port == self.first_port { Use::Closed } else { Use::FirstPort };
+            if let Some((usage, index)) = self.spare_for(port).filter(|_| own.is_none())
+                && (best.is_none() || usage >= enough && self.now - request.since >= PATIENCE)
+            {
+                reserved[index] = true;
+                let connection = &mut self.connections[index];
+                if usage == Use::LongPoll || connection.owners.is_empty() {
+                    connection.port = port;
+                    connection.state = State::Wanted;
+                }
+            }
+        }
+    }
+
+    /// Returns `true` if the Fetch that is passing can wait at its broker, and then lets nothing follow it.
+    pub fn try_poll(&mut self, index: usize, wait_ms: Ms) -> bool {
+        let connection = &self.connections[index];
+        let has_spare = self.count_flowing(connection.port) > 1
+            || self.count(|it| it.state == State::Closed || it.port == self.first_port) > 0;
+        // The address keeps a part of its share for its other fetches.
+        let has_room = |address| self.room_for(address, Kind::Download) > 0;
+        let can_wait = has_spare
+            && connection.owners.len() == 1
+            && self.holder(connection).is_some_and(has_room);
+        if can_wait {
+            let connection = &mut self.connections[index];
+            connection.kind = Kind::Poll;
+            connection.wait_ms = wait_ms;
+            // The bytes so far belong to a login.
+            connection.received = 0;
+        }
+        can_wait
+    }
+
+    /// Returns `false` if a request has to wait for others of its kind or its address.
+    fn is_within_share(&self, address: Ipv4Addr, kind: Kind, is_whole: bool) -> bool {
+        let long = if kind == Kind::Fetch { Kind::Download } else { kind };
+        let has_to_leave_one = !is_whole && self.has_company(address);
+        let held = self.count(|it| {
+            (it.is_passing || it.work() == Some(Kind::Download)) && self.holder(it) == Some(address)
+        });
+        self.room_for(address, long) > 0 && !(has_to_leave_one && held + 1 >= N)
+    }
+
+    /// Returns the number of further connections that `address` can have for a kind. It is negative if too many responses
+    /// have turned out to be downloads.
+    pub(super) fn room_for(&self, address: Ipv4Addr, kind: Kind) -> isize {
+        let same = self.count(|it| it.work() == Some(kind));
+        let own = self.count(|it| {
+            matches!(it.work(), Some(Kind::Upload | Kind::Fetch | Kind::Poll | Kind::Download))
+                && self.holder(it) == Some(address)
+        });
+        let room = |limit: usize, used: usize| limit.cast_signed() - used.cast_signed();
+        match kind {
+            Kind::Upload | Kind::Download if self.has_company(address) => {
+                room(N - 1, same).min(room(N / 2, own))
+            }
+            Kind::Upload | Kind::Download | Kind::Join => room(N - 1, same),
+            _ => 1,
+        }
+    }
+
+    /// Returns the address of the request that a connection's [work](Connection::work) belongs to.
+    pub(super) fn holder(&self, connection: &Connection) -> Option<Ipv4Addr> {
+        let owner = match connection.work()? {
+            Kind::Download => connection.owners.front(),
+            _ => connection.owners.back(),
+        };
+        Some(self.client((*owner?)?).address)
+    }
+
+    /// Returns `true` if another address uses the gateway.
+    fn has_company(&self, address: Ipv4Addr) -> bool {
+        let newest = self.newest.filter(|(other, _)| *other != address).map(|(_, at)| at);
+        newest.or(self.other_at).is_some_and(|at| self.now - at < SILENCE)
+    }
+
+    /// Returns `true` if a connection serves `port`, and takes requests now or as soon as its responses have come.
+    fn flows(&self, connection: &Connection, port: u16) -> bool {
+        let is_late = self.now - connection.due_at.min(connection.began_at) >= connection.cost;
+        connection.state == State::Open
+            && (port == connection.port || port == self.first_port)
+            && connection.work().is_none_or(|kind| {
+                !is_late && !matches!(kind, Kind::Join | Kind::Poll | Kind::Download)
+            })
+    }
+
+    pub(super) fn count_flowing(&self, port: u16) -> usize {
+        self.count(|it| self.flows(it, port))
+    }
+
+    /// Returns `true` if the request of `client` can begin now on a connection that flows.
+    fn takes(&self, index: usize, client: u8, is_whole: bool) -> bool {
+        let (connection, (all, own)) = (&self.connections[index], self.in_flight(index, client));
+        !connection.is_passing
+            && !connection.owners.is_full()
+            && (is_whole || own == all)
+            && (connection.work() != Some(Kind::Fetch) || self.client(client).kind == Kind::Fetch)
+    }
+
+    fn begin(&mut self, index: usize, client: u8) {
+        let (connection, requester) =
+            (&mut self.connections[index], &mut self.clients[usize::from(client)]);
+        if connection.owners.is_empty() {
+            connection.due_at = self.now;
+            connection.silent_at = self.now;
+        }
+        if requester.run_until == 0 {
+            requester.run_until = self.now + RUN;
+        }
+        let result = connection.owners.push_back(Some(client));
+        debug_assert!(result.is_ok(), "a full connection takes nothing");
+        connection.is_passing = true;
+        connection.kind = requester.kind;
+        connection.began_at = self.now;
+        connection.wait_ms = 0;
+    }
+
+    /// Returns the connection that is missed least, unless one is already opening for `port`.
+    fn spare_for(&self, port: u16) -> Option<(Use, usize)> {
+        if self.is_opening(port) {
+            return None;
+        }
+        let spare = self.connections.iter().enumerate().filter_map(|(index, it)| {
+            let usage = match it.work() {
+                _ if it.state == State::Closed => Use::Closed,
+                _ if it.state != State::Open => return None,
+                Some(Kind::Poll) if it.wait_ms.min(self.now - it.began_at) > OVERDUE => {
+                    Use::LongPoll
+                }
+                _ if !self.flows(it, it.port) => return None,
+                _ if it.port == self.first_port => Use::FirstPort,
+                _ if self.count_flowing(it.port) > 1 => Use::Surplus,
+                None if self.now - it.due_at > TICK => Use::Idle,
+                // A busy connection first works 1.5 times as long as it took to open, or the gateway would mostly shake hands.
+                _ if self.now - it.opened_at >= it.cost * 3 / 2 => Use::Busy,
+                _ => return None,
+            };
+            Some((usage, self.now - it.began_at, index))
+        });
+        spare.max().map(|(usage, _, index)| (usage, index))
+    }
+
+    pub(super) fn is_opening(&self, port: u16) -> bool {
+        self.count(|it| it.port == port && matches!(it.state, State::Wanted | State::Opening)) > 0
+    }
+}

@@ -1,0 +1,91 @@
+//! Decides when a client loses its socket, and when a connection is dropped: the last rule of the schedule.
+
+use super::{BROKER_TIMEOUT, Kind, Ms, OVERDUE, SILENCE, Schedule, State};
+use crate::cut::Cut;
+
+/// The state of a client's socket.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Conduct {
+    Normal,
+    /// It has kept its connection waiting for [`OVERDUE`].
+    Stalled,
+    /// It has closed its side or reset. `has_records` is `true` if its socket may still have some.
+    Left {
+        has_records: bool,
+    },
+}
+
+impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
+    /// Returns the reason for which a client that waits or has requests in flight loses its socket.
+    pub fn client_verdict(&self, client: u8, conduct: Conduct) -> Option<Cut> {
+        let Some(index) = self.connection_of(client) else {
+            // Responding to clients that have timed out would make further ones time out.
+            let is_useless = conduct == Conduct::Left { has_records: false }
+                && self.now - self.client(client).since >= OVERDUE;
+            return is_useless.then_some(Cut::Abandoned);
+        };
+        let (all, own) = self.in_flight(index, client);
+        let is_behind_download = self.is_download(index) && self.receiver(index) != Some(client);
+        match conduct {
+            _ if is_behind_download && self.client(client).kind == Kind::Fetch => Some(Cut::Behind),
+            Conduct::Stalled if own < all || self.is_anyone_overdue() => Some(Cut::Stalled),
+            Conduct::Left { .. } if self.silence(index) >= SILENCE => Some(Cut::Unanswered),
+            _ => None,
+        }
+    }
+
+    /// Returns the reason for which a connection is dropped.
+    pub fn verdict(&self, index: usize) -> Option<Cut> {
+        let connection = &self.connections[index];
+        let is_unwanted = connection.owners.iter().all(Option::is_none);
+        match (connection.state, connection.work()) {
+            (State::Wanted, None) => Some(Cut::Moved),
+            (State::Wanted, Some(_)) => Some(Cut::LongPoll),
+            (_, None) => None,
+            // Even with nobody overdue, a connection that a router has forgotten makes the others change brokers all the time.
+            _ if is_unwanted && (self.is_download(index) || self.silence(index) >= SILENCE) => {
+                Some(Cut::Unwanted)
+            }
+            _ if !self.is_anyone_overdue() => None,
+            _ if self.excess_download() == Some(index) => Some(Cut::Share),
+            _ => (self.lateness(index) >= BROKER_TIMEOUT).then_some(Cut::SilentBroker),
+        }
+    }
+
+    /// Returns `true` if a client with acks 0 still waits after a failed attempt to connect. While no broker responds, the
+    /// link may only have faded, and the client would not repeat its records.
+    pub fn outlasts_failure(&self, client: u8, responded_at: Ms) -> bool {
+        let since = self.client(client).since;
+        responded_at <= since && self.now - since < BROKER_TIMEOUT
+    }
+
+    pub fn is_download(&self, index: usize) -> bool {
+        self.connections[index].work() == Some(Kind::Download)
+    }
+
+    /// Returns the time for which a broker has been silent without a reason of its own.
+    pub fn lateness(&self, index: usize) -> Ms {
+        let connection = &self.connections[index];
+        let is_owed = connection.work().is_some_and(|kind| kind != Kind::Join);
+        if is_owed || connection.state == State::Opening { self.silence(index) } else { 0 }
+    }
+
+    /// Returns the connection whose download has come least far, among those that exceed a share.
+    fn excess_download(&self) -> Option<usize> {
+        let exceeds_share = |address| self.room_for(address, Kind::Download) < 0;
+        (0..N)
+            .filter(|index| self.is_download(*index))
+            .filter(|index| self.holder(&self.connections[*index]).is_some_and(exceeds_share))
+            .min_by_key(|index| self.connections[*index].received)
+    }
+
+    fn silence(&self, index: usize) -> Ms {
+        let connection = &self.connections[index];
+        self.now.saturating_sub(connection.silent_at + connection.wait_ms)
+    }
+
+    /// Returns `true` if a client has waited too long, and not for a connection that is opening.
+    fn is_anyone_overdue(&self) -> bool {
+        self.waiters().any(|it| self.now - it.since >= OVERDUE && !self.is_opening(it.port))
+    }
+}
