@@ -129,10 +129,6 @@ impl Monitor {
         self.is_uplink_down = true;
     }
 
-    pub const fn responded_at(&self) -> Ms {
-        self.responded_at
-    }
-
     /// Logs what is due after a tick.
     pub fn report(&mut self, schedule: &Schedule<SOCKETS, CONNECTIONS>, lacks_sockets: bool) {
         let quiet = schedule.now() - self.responded_at;

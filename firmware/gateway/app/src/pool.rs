@@ -62,10 +62,8 @@ impl Pool {
         for client in clients() {
             let Some(turn) = self.turn(Some(client)) else { continue };
             let (is_awaited, conduct) = (turn.handle_tick(), turn.conduct());
-            if let Some(index) = self.schedule.connection_of(client)
-                && is_awaited
-            {
-                self.handle_client_progress(index, client);
+            if is_awaited {
+                self.schedule.handle_wait_for(client);
             }
             if let Some(reason) = self.schedule.client_verdict(client, conduct) {
                 self.cut(client, reason);
@@ -79,17 +77,6 @@ impl Pool {
         let turn = |client| self.loans[usize::from(client)].turn.as_ref();
         self.schedule.dispatch(|client| turn(client).is_some_and(Turn::is_whole));
         self.wakers.iter_mut().for_each(WakerRegistration::wake);
-    }
-
-    /// Notes that a connection has waited for a client, and not for its broker, if the oldest request is that client's.
-    fn handle_client_progress(&mut self, index: usize, client: u8) {
-        let is_oldest = match self.schedule.sender(index) {
-            Some(sender) if sender == client => self.schedule.in_flight(index, client).0 == 1,
-            _ => self.schedule.receiver(index) == Some(client),
-        };
-        if is_oldest {
-            self.schedule.handle_progress(index, 0);
-        }
     }
 
     /// Resets a client, and logs why.
@@ -191,9 +178,7 @@ impl Pool {
 
     /// Takes bytes from the socket of a connection. TLS and the filter can keep them from the client for long.
     pub fn handle_broker_bytes(&mut self, index: usize, len: usize) {
-        if self.schedule.state(index) == State::Open {
-            self.schedule.handle_progress(index, len);
-        }
+        self.schedule.handle_broker_bytes(index, len);
         if let Some(turn) = self.turn(self.schedule.receiver(index)) {
             turn.handle_broker_bytes(len);
         }
@@ -212,7 +197,10 @@ impl Pool {
             ([], sender @ Some(client)) => {
                 let read = self.turn(sender).map(|turn| turn.poll_read(buffer, task));
                 let len = ready!(read.unwrap_or(Poll::Ready(0)));
-                self.handle_client_progress(index, client);
+                // An upload gets no bytes of the broker, but makes progress.
+                if self.schedule.in_flight(index, client) == (1, 1) {
+                    self.schedule.handle_wait_for(client);
+                }
                 len
             }
             (unsent, _) => {
@@ -367,8 +355,7 @@ impl Pool {
         let is_waiting = turn.client.ends.port == port
             && self.schedule.waiting().contains(&client)
             && self.schedule.connection_of(client).is_none();
-        let stays = turn.client.uses_acks_0
-            && self.schedule.outlasts_failure(client, self.monitor.responded_at());
+        let stays = turn.may_lose_records() && self.schedule.outlasts_failure(client);
         if is_waiting && !stays {
             self.cut(client, Cut::Unserved);
             self.monitor.handle_unserved_client();

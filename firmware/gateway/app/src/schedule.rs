@@ -63,6 +63,8 @@ pub struct Schedule<const CLIENTS: usize, const N: usize> {
     /// The address and the time of the newest request, and the time of the newest one from any other address.
     newest: Option<(Ipv4Addr, Ms)>,
     other_at: Option<Ms>,
+    /// The time of the last bytes from any broker.
+    heard_at: Ms,
 }
 
 /// A client, with its newest request.
@@ -121,6 +123,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             connections: [Connection::CLOSED; _],
             newest: None,
             other_at: None,
+            heard_at: 0,
         }
     }
 
@@ -163,11 +166,22 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         })
     }
 
-    /// Notes that the broker owes no bytes so far, since it has sent some, or since the oldest request waits for its client.
-    pub fn handle_progress(&mut self, index: usize, received: usize) {
+    pub fn handle_broker_bytes(&mut self, index: usize, len: usize) {
+        self.heard_at = self.now;
         let connection = &mut self.connections[index];
-        connection.silent_at = self.now;
-        connection.received = connection.received.saturating_add(received);
+        if connection.state == State::Open {
+            connection.silent_at = self.now;
+            connection.received = connection.received.saturating_add(len);
+        }
+    }
+
+    /// Notes that the connection of `client` has waited for it. If its request is the oldest, the broker owes nothing so far.
+    pub fn handle_wait_for(&mut self, client: u8) {
+        for connection in &mut self.connections {
+            if connection.owners.front() == Some(&Some(client)) {
+                connection.silent_at = self.now;
+            }
+        }
     }
 
     /// Takes a passing request that asks for all topics. Its response can have any length, like that to a Fetch.

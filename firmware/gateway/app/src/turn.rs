@@ -131,6 +131,12 @@ impl Turn {
         }
     }
 
+    /// Returns `true` if the socket of a request that waits may hold records that the client will not repeat.
+    pub fn may_lose_records(&self) -> bool {
+        let has_records = matches!(self.request.kind, Kind::Produce | Kind::Upload);
+        self.client.uses_acks_0 || has_records && !self.has_client_left()
+    }
+
     /// Returns the fate of the socket after a complete turn.
     pub fn outcome(&self) -> Outcome {
         // A client that leaves after its work, and not while it gets ready, makes progress however few sockets there are.

@@ -66,11 +66,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         let connection = &self.connections[index];
         let has_spare = self.count_flowing(connection.port) > 1
             || self.count(|it| it.state == State::Closed || it.port == self.first_port) > 0;
-        // The address keeps a part of its share for its other fetches.
-        let has_room = |address| self.room_for(address, Kind::Download) > 0;
-        let can_wait = has_spare
-            && connection.owners.len() == 1
-            && self.holder(connection).is_some_and(has_room);
+        let can_wait = has_spare && connection.owners.len() == 1;
         if can_wait {
             let connection = &mut self.connections[index];
             connection.kind = Kind::Poll;
@@ -96,7 +92,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
     pub(super) fn room_for(&self, address: Ipv4Addr, kind: Kind) -> isize {
         let same = self.count(|it| it.work() == Some(kind));
         let own = self.count(|it| {
-            matches!(it.work(), Some(Kind::Upload | Kind::Fetch | Kind::Poll | Kind::Download))
+            matches!(it.work(), Some(Kind::Upload | Kind::Fetch | Kind::Download))
                 && self.holder(it) == Some(address)
         });
         let room = |limit: usize, used: usize| limit.cast_signed() - used.cast_signed();

@@ -166,8 +166,8 @@ fn an_address_has_a_third_upload_only_while_it_is_alone() {
 fn the_download_that_has_come_least_far_makes_room() {
     let mut schedule = open::<2>();
     let [far, near] = [0, 4].map(|it| schedule.pass(it, PORT + u16::from(it / 4), Kind::Fetch));
-    schedule.handle_progress(far, 500_000);
-    schedule.handle_progress(near, 50_000);
+    schedule.handle_broker_bytes(far, 500_000);
+    schedule.handle_broker_bytes(near, 50_000);
     assert_eq!(schedule.send(8, PORT, Kind::Produce), None);
     assert_eq!(schedule.verdict(near), None);
     schedule.wait(OVERDUE);

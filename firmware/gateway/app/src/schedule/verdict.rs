@@ -21,6 +21,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         let Some(index) = self.connection_of(client) else {
             // Responding to clients that have timed out would make further ones time out.
             let is_useless = conduct == Conduct::Left { has_records: false }
+                && self.queue.contains(&client)
                 && self.now - self.client(client).since >= OVERDUE;
             return is_useless.then_some(Cut::Abandoned);
         };
@@ -52,11 +53,10 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         }
     }
 
-    /// Returns `true` if a client with acks 0 still waits after a failed attempt to connect. While no broker responds, the
-    /// link may only have faded, and the client would not repeat its records.
-    pub fn outlasts_failure(&self, client: u8, responded_at: Ms) -> bool {
-        let since = self.client(client).since;
-        responded_at <= since && self.now - since < BROKER_TIMEOUT
+    /// Returns `true` if a client's records go on waiting after a failed attempt to connect. While no broker responds, the link
+    /// may only have faded, and a client with acks 0 would not repeat them.
+    pub fn outlasts_failure(&self, client: u8) -> bool {
+        self.now - self.heard_at >= SILENCE && self.now - self.client(client).since < BROKER_TIMEOUT
     }
 
     pub fn is_download(&self, index: usize) -> bool {
@@ -70,11 +70,13 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         if is_owed || connection.state == State::Opening { self.silence(index) } else { 0 }
     }
 
-    /// Returns the connection whose download has come least far, among those that exceed a share.
+    /// Returns the connection whose download has come least far, among those that exceed a share and have no other
+    /// client behind them.
     fn excess_download(&self) -> Option<usize> {
         let exceeds_share = |address| self.room_for(address, Kind::Download) < 0;
         (0..N)
             .filter(|index| self.is_download(*index))
+            .filter(|index| self.connections[*index].owners.iter().skip(1).all(Option::is_none))
             .filter(|index| self.holder(&self.connections[*index]).is_some_and(exceeds_share))
             .min_by_key(|index| self.connections[*index].received)
     }

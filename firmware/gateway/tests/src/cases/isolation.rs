@@ -19,6 +19,7 @@ use std::cell::Cell;
 cases![
     random_clients,
     random_clients_with_loss_and_short_sessions,
+    random_clients_with_quotas,
     clients_keep_their_bytes_and_order_among_faulty_ones,
     a_failed_record_with_acks_0_hits_only_its_client,
     the_next_client_does_not_complete_an_unfinished_request,
@@ -32,6 +33,14 @@ fn random_clients(setup: Setup) {
 
 fn random_clients_with_loss_and_short_sessions(setup: Setup) {
     random_clients(Setup { round_trip_ms: 50, loss_per_mille: 10, session_ms: 30_000, ..setup });
+}
+
+fn random_clients_with_quotas(setup: Setup) {
+    Setup { seconds: 120, ..setup }.run(async |site| {
+        site.cluster.set_produce_quota(Some(2_000));
+        site.cluster.set_fetch_quota(Some(2_000));
+        random::require_no_harm(site).await
+    });
 }
 
 fn clients_keep_their_bytes_and_order_among_faulty_ones(setup: Setup) {

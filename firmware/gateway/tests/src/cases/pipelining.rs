@@ -25,11 +25,14 @@ cases![
     a_download_ends_with_its_client,
     three_uploads_of_one_client_pass_together,
     downloads_leave_a_connection_to_producers,
+    uploads_of_four_addresses_leave_a_connection,
+    clients_that_trickle_on_all_connections_lose_them,
     an_address_leaves_uploads_and_fetches_to_others,
     small_requests_keep_up_beside_batches,
     backlogs_of_medium_requests_fill_the_window,
     a_busy_broker_gets_further_connections,
     a_fade_of_60_s_loses_no_record_with_acks_0,
+    a_record_outlasts_a_fade_without_a_connection,
     brokers_move_and_are_replaced,
 ];
 
@@ -237,6 +240,33 @@ fn downloads_leave_a_connection_to_producers(setup: Setup) {
     });
 }
 
+fn uploads_of_four_addresses_leave_a_connection(setup: Setup) {
+    setup.run(async |site| {
+        let mut uploaders = peers::<4>(site, 0).await;
+        let uploads = join_array(uploaders.each_mut().map(|peer| time_record(peer, 0, 900_000)));
+        let other = async {
+            Timer::after_secs(20).await;
+            time_record(&mut Peer::new(site, site.port_of(UP, 1)).await, 1, 10).await
+        };
+        assert!(join(uploads, other).await.1 < 3_000);
+    });
+}
+
+fn clients_that_trickle_on_all_connections_lose_them(setup: Setup) {
+    Setup { brokers: 4, ..setup }.run(async |site| {
+        for [mut peer] in join_array([0, 1, 2, 3].map(|it| peers::<1>(site, it))).await {
+            site.spawn(async move {
+                for chunk in produce(UP, 0, 1, &[0; 15_000]).chunks(200) {
+                    peer.send(chunk).await;
+                    Timer::after_secs(1).await;
+                }
+            });
+        }
+        Timer::after_millis(100).await;
+        assert!(time_record(&mut Peer::new(site, site.port_of(UP, 0)).await, 0, 10).await < 7_000);
+    });
+}
+
 fn an_address_leaves_uploads_and_fetches_to_others(setup: Setup) {
     setup.run(async |site| {
         let [mut other] = peers(site, 0).await;
@@ -317,6 +347,19 @@ fn a_fade_of_60_s_loses_no_record_with_acks_0(setup: Setup) {
         };
         let sent: i64 = join(join_array(producers), fade).await.0.iter().sum();
         assert_eq!((0..3).map(|it| site.cluster.end_offset(UP, it)).sum::<i64>(), sent);
+    });
+}
+
+fn a_record_outlasts_a_fade_without_a_connection(setup: Setup) {
+    Setup { brokers: 1, ..setup }.run(async |site| {
+        let [mut peer] = peers(site, 0).await;
+        Timer::after_secs(130).await;
+        site.network.borrow_mut().link.set_faded(true);
+        peer.send(&produce(UP, 0, 0, b"reading")).await;
+        Timer::after_secs(60).await;
+        site.network.borrow_mut().link.set_faded(false);
+        peer.ask(&api_versions()).await.expect("a lost socket");
+        assert_eq!(site.cluster.values(UP, 0), [b"reading"]);
     });
 }
 

@@ -1,5 +1,6 @@
 """A slow, distant or broken link to one broker, as a relay at the address that the broker advertises."""
 
+import random
 import socket
 import threading
 import time
@@ -10,6 +11,8 @@ from queue import SimpleQueue
 HOST = "127.0.0.2"
 # The receive buffer of a link with a limited rate, which stands for the queue of a modem.
 QUEUE_BYTES = 65_536
+# The seconds between the parts of a chunk that is split.
+PAUSE = 0.02
 
 # Chunks with their times of arrival. An empty one ends the stream.
 Chunks = SimpleQueue[tuple[float, bytes]]
@@ -27,6 +30,8 @@ class Link:
     def __init__(self, port: int) -> None:
         self.address, self._port = f"{HOST}:{port}", port
         self._listener: socket.socket | None = None
+        # While this is set, the broker's bytes arrive in parts, which end within the headers and the contents of TLS records.
+        self.splits = threading.Event()
         self.open()
 
     def open(self, round_trip: float = 0, rate: int | None = None) -> None:
@@ -58,14 +63,16 @@ class Link:
 
     def _serve(self, client: socket.socket, delay: float, rate: int | None) -> None:
         with client, suppress(OSError), socket.create_connection(("127.0.0.1", self._port)) as broker:
-            upward = spawn(carry, client, broker, delay, rate, self._silenced)
-            carry(broker, client, delay, None, self._silenced)
+            upward = spawn(carry, client, broker, delay, rate, self._silenced, threading.Event())
+            carry(broker, client, delay, None, self._silenced, self.splits)
             upward.join()
 
 
-def carry(source: socket.socket, sink: socket.socket, delay: float, rate: int | None, silenced: threading.Event) -> None:
+def carry(
+    source: socket.socket, sink: socket.socket, delay: float, rate: int | None, silenced: threading.Event, splits: threading.Event
+) -> None:
     chunks: Chunks = SimpleQueue()
-    delivery, free_at = spawn(deliver, chunks, sink), 0.0
+    delivery, free_at = spawn(deliver, chunks, sink, splits), 0.0
     with suppress(OSError):
         while chunk := source.recv(rate // 20 if rate else 1 << 20):
             if silenced.is_set():
@@ -80,7 +87,8 @@ def carry(source: socket.socket, sink: socket.socket, delay: float, rate: int | 
         delivery.join()
 
 
-def deliver(chunks: Chunks, sink: socket.socket) -> None:
+def deliver(chunks: Chunks, sink: socket.socket, splits: threading.Event) -> None:
+    draw = random.Random(1)
     with suppress(OSError):
         sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, True)
         while True:
@@ -89,4 +97,9 @@ def deliver(chunks: Chunks, sink: socket.socket) -> None:
                 time.sleep(wait)
             if not chunk:
                 return sink.shutdown(socket.SHUT_WR)
+            for most in (5, len(chunk) // 2) if splits.is_set() else ():
+                if len(chunk) > (length := draw.randint(1, max(most, 1))):
+                    sink.sendall(chunk[:length])
+                    chunk = chunk[length:]
+                    time.sleep(PAUSE)
             sink.sendall(chunk)

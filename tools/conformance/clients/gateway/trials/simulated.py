@@ -4,6 +4,8 @@ Each case runs with and without lost packets, with more sockets, and on a direct
 checked. Each record has to be stored, and only a link that loses packets may store copies, since a producer without
 idempotence repeats a request that times out.
 
+One producer also has a large request for each leader, and three groups of two members have to settle within 30 s.
+
 At 600 ms, kafka-go also meets a cluster with many forbidden topics, first with its defaults and then with the manual's remedy.
 
 Arguments: WORK_DIR
@@ -164,14 +166,47 @@ def write_beside_forbidden_topics(work: Path, port: int) -> None:
         print("kafka-go gets a warning with its defaults, and stores its records with MetadataTopics.")
 
 
+def upload_to_each_leader(work: Path, port: int) -> None:
+    with ExitStack() as stack:
+        site = Site(stack, work, port, "loss=0", "")
+        producer, start = Producer(site.settings), time.monotonic()
+        for number in range(2_100):
+            producer.produce("plant.up", f"{number:01000}", partition=number % 3)
+        assert not producer.flush(PATIENCE)
+        seconds = time.monotonic() - start
+        assert site.stored() == (2_100, 0), site.stored()
+        print(f"700 KB for each of three leaders are stored once, in {seconds:.0f} s.")
+
+
+def rebalance_three_groups(work: Path, port: int) -> None:
+    """Follows the manual's rule: `connections` exceeds the members of all groups together."""
+    with ExitStack() as stack:
+        site = Site(stack, work, port, "loss=0", "connections = 7")
+        groups = [[Consumer(site.settings | {"group.id": name}) for _ in range(2)] for name in "abc"]
+        members, start = [member for group in groups for member in group], time.monotonic()
+        for member in members:
+            member.subscribe(["plant.up"])
+        while any(sorted(len(member.assignment()) for member in group) != [1, 2] for group in groups):
+            assert time.monotonic() - start < 30, "The groups do not settle."
+            for member in members:
+                member.poll(0.02)
+        print(f"Three groups of two settle in {time.monotonic() - start:.0f} s with 7 connections.")
+        assert "raise" not in site.log.read_text(), site.log.read_text()
+        with ThreadPoolExecutor(len(members)) as pool:
+            list(pool.map(lambda member: member.close(), members))
+
+
 def main(directory: str) -> None:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    port = int(script("ports", PORTS * (len(SITES) + 1)))
+    port = int(script("ports", PORTS * (len(SITES) + 3)))
     with ExitStack() as stack, ThreadPoolExecutor() as pool:
         sites = [Site(stack, Path(directory), port + PORTS * index, *site) for index, site in enumerate(SITES.values())]
         kafka_go = pool.submit(write_beside_forbidden_topics, Path(directory), port + PORTS * len(SITES))
         list(pool.map(run_cases, SITES, sites))
         kafka_go.result()
+    # These have time limits, so they run by themselves.
+    upload_to_each_leader(Path(directory), port + PORTS * (len(SITES) + 1))
+    rebalance_three_groups(Path(directory), port + PORTS * (len(SITES) + 2))
 
 
 main(*sys.argv[1:])
