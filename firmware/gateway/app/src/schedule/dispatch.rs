@@ -163,7 +163,8 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
 
     /// Returns the connection that is missed least, unless one is already opening for `port`.
     fn spare_for(&self, port: u16) -> Option<(Use, usize)> {
-        if self.is_opening(port) {
+        let is_opening = |it: &Connection| matches!(it.state, State::Wanted | State::Opening);
+        if self.count(|it| it.port == port && is_opening(it)) > 0 {
             return None;
         }
         let spare = self.connections.iter().enumerate().filter_map(|(index, it)| {
@@ -184,9 +185,5 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             Some((usage, self.now - it.began_at, index))
         });
         spare.max().map(|(usage, _, index)| (usage, index))
-    }
-
-    pub(super) fn is_opening(&self, port: u16) -> bool {
-        self.count(|it| it.port == port && matches!(it.state, State::Wanted | State::Opening)) > 0
     }
 }

@@ -86,8 +86,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         self.now.saturating_sub(connection.silent_at + connection.wait_ms)
     }
 
-    /// Returns `true` if a client has waited too long, and not for a connection that is opening.
     fn is_anyone_overdue(&self) -> bool {
-        self.waiters().any(|it| self.now - it.since >= OVERDUE && !self.is_opening(it.port))
+        self.waiters().any(|it| self.now - it.since >= OVERDUE)
     }
 }

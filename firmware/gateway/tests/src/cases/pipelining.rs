@@ -21,6 +21,7 @@ cases![
     a_broker_that_closes_resets_the_clients_in_flight,
     only_fetches_are_behind_a_download_and_they_are_reset,
     no_record_is_behind_a_list_of_all_topics,
+    a_record_does_not_wait_for_a_long_queue_of_fetches,
     a_client_that_stops_reading_delays_those_behind_it_briefly,
     a_download_ends_with_its_client,
     three_uploads_of_one_client_pass_together,
@@ -178,6 +179,21 @@ fn no_record_is_behind_a_list_of_all_topics(setup: Setup) {
         Timer::after_millis(300).await;
         let (list, ms) = join(lister.receive(), time_record(&mut producer, 0, 10)).await;
         assert!(list.is_some() && now() > 10_000 && ms < 3_000, "{ms} ms");
+    });
+}
+
+fn a_record_does_not_wait_for_a_long_queue_of_fetches(setup: Setup) {
+    Setup { brokers: 4, ..setup }.run(async |site| {
+        let [mut producer, mut consumers @ ..] = peers::<25>(site, 0).await;
+        occupy_other_connections(site).await;
+        site.cluster.append(UP, 0, None, &[0; 15_000]);
+        for consumer in &mut consumers {
+            consumer.send(&fetch(UP, 0, 0, 0)).await;
+        }
+        Timer::after_millis(50).await;
+        let fetches = join_array(consumers.each_mut().map(Peer::receive));
+        let (responses, ms) = join(fetches, time_record(&mut producer, 0, 10)).await;
+        assert!(responses.iter().all(Option::is_some) && ms < 10_000, "{ms} ms");
     });
 }
 
