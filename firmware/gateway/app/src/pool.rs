@@ -61,9 +61,10 @@ impl Pool {
         self.schedule.handle_tick();
         for client in clients() {
             let Some(turn) = self.turn(Some(client)) else { continue };
-            let (is_awaited, conduct) = (turn.handle_tick(), turn.conduct());
+            let is_awaited = turn.handle_tick();
+            let conduct = turn.conduct();
             if is_awaited {
-                self.schedule.handle_wait_for(client);
+                self.schedule.handle_client_activity(client);
             }
             if let Some(reason) = self.schedule.client_verdict(client, conduct) {
                 self.cut(client, reason);
@@ -197,10 +198,7 @@ impl Pool {
             ([], sender @ Some(client)) => {
                 let read = self.turn(sender).map(|turn| turn.poll_read(buffer, task));
                 let len = ready!(read.unwrap_or(Poll::Ready(0)));
-                // An upload gets no bytes of the broker, but makes progress.
-                if self.schedule.in_flight(index, client) == (1, 1) {
-                    self.schedule.handle_wait_for(client);
-                }
+                self.schedule.handle_client_activity(client);
                 len
             }
             (unsent, _) => {
@@ -331,10 +329,9 @@ impl Pool {
             _ => end.into_iter().for_each(log::end),
         }
         for client in clients() {
-            let (_, own) = self.schedule.in_flight(index, client);
             let is_untouched = sender == Some(client)
                 && self.turn(sender).is_some_and(|turn| turn.is_untouched() && turn.end.is_none());
-            match own {
+            match self.schedule.count_owned(index, client) {
                 0 => {}
                 1 if is_untouched => self.end_turn(client, Outcome::Stay),
                 _ => self.end_turn(client, Outcome::Reset),

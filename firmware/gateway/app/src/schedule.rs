@@ -1,14 +1,16 @@
 //! Decides which request goes on which connection, and where each connection leads. It does no I/O.
 //!
-//! A client has a connection to itself only while its request passes. It then joins the connection's queue of owners, who get
-//! their responses in order. A connection is *late* once it has stood still for as long as it took to open.
+//! A client has a connection to itself only while its request passes. It then waits in the connection's queue of owners, who
+//! get their responses in order. A connection is *late* once it has gone without the end of a response, or without a new request,
+//! for as long as it took to open. A *poll* is a Fetch that waits at its broker, and a *download* is a long response.
 //!
 //! 1. Requests pass in the order of their arrival, but a client with records in flight keeps its place for [`RUN`].
 //! 2. Only a request that lies whole in its socket follows another client's. Only a Fetch follows a Fetch. Nothing follows a
 //!    join, a poll or a download, and nothing goes on a late connection.
 //! 3. No [kind](Kind) of request that takes long has all connections, and neither does one address. While others use the
 //!    gateway, an address has half of the connections for uploads and downloads.
-//! 4. A port whose connections take no request gets the one that is missed least. A port whose clients wait gets a closed one.
+//! 4. A port whose connections take no request gets the one that is missed least. If its clients only wait for long, it gets
+//!    one that is closed or has opened for the first port.
 //! 5. A Fetch waits at its broker if a connection can be spared, and otherwise at the gateway.
 //! 6. A client loses its socket if it stalls while others wait, if it has left and is not served in time, or if its Fetch is
 //!    behind a download. [`verdict`] has these rules, and those that end a connection.
@@ -75,8 +77,8 @@ struct Requester {
     kind: Kind,
     /// The time of the request's arrival.
     since: Ms,
-    /// The time until which it keeps its place.
-    run_until: Ms,
+    /// The time until which it keeps its place, once a request has begun.
+    run_until: Option<Ms>,
 }
 
 struct Connection {
@@ -114,7 +116,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
     pub const fn new(first_port: u16) -> Self {
         const { assert!(CLIENTS <= 256, "a client's index is a byte") };
         let address = Ipv4Addr::UNSPECIFIED;
-        let nobody = Requester { address, port: 0, kind: Kind::Other, since: 0, run_until: 0 };
+        let nobody = Requester { address, port: 0, kind: Kind::Other, since: 0, run_until: None };
         Self {
             now: 0,
             first_port,
@@ -139,10 +141,10 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         }
         let has_records_in_flight = self.connection_of(client).is_some();
         let requester = &mut self.clients[usize::from(client)];
-        let keeps_place = has_records_in_flight && self.now < requester.run_until;
-        let run_until = if keeps_place { requester.run_until } else { 0 };
+        let run_until = requester.run_until.filter(|end| has_records_in_flight && self.now < *end);
         *requester = Requester { address, port, kind, since: self.now, run_until };
-        let result = self.queue.insert(if keeps_place { 0 } else { self.queue.len() }, client);
+        let place = if run_until.is_some() { 0 } else { self.queue.len() };
+        let result = self.queue.insert(place, client);
         debug_assert!(result.is_ok(), "a client waits only once");
     }
 
@@ -175,8 +177,8 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         }
     }
 
-    /// Notes that the connection of `client` has waited for it. If its request is the oldest, the broker owes nothing so far.
-    pub fn handle_wait_for(&mut self, client: u8) {
+    /// Notes that `client` is still sending or receiving. If its request is the oldest, the broker owes nothing so far.
+    pub fn handle_client_activity(&mut self, client: u8) {
         for connection in &mut self.connections {
             if connection.owners.front() == Some(&Some(client)) {
                 connection.silent_at = self.now;
@@ -242,15 +244,14 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         *self.connections[index].owners.front()?
     }
 
-    /// Returns the number of requests in flight, and the number of those that belong to `client`.
-    pub fn in_flight(&self, index: usize, client: u8) -> (usize, usize) {
-        let owners = &self.connections[index].owners;
-        (owners.len(), owners.iter().filter(|owner| **owner == Some(client)).count())
+    /// Returns the number of requests that `client` has in flight on a connection.
+    pub fn count_owned(&self, index: usize, client: u8) -> usize {
+        self.connections[index].owners.iter().filter(|owner| **owner == Some(client)).count()
     }
 
     /// Returns the connection on which `client` has requests in flight.
     pub fn connection_of(&self, client: u8) -> Option<usize> {
-        (0..N).find(|index| self.in_flight(*index, client).1 > 0)
+        (0..N).find(|index| self.count_owned(*index, client) > 0)
     }
 
     /// Returns the clients whose requests wait for a connection.
@@ -266,6 +267,11 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
     pub fn are_joins_stuck(&self) -> bool {
         let is_stuck = |it: &Requester| it.kind == Kind::Join && self.now - it.since >= SILENCE;
         self.count(|it| it.work() == Some(Kind::Join)) + 1 >= N && self.waiters().any(is_stuck)
+    }
+
+    /// Returns `true` if a connection has requests in flight that do not belong to `client`.
+    fn has_others(&self, index: usize, client: u8) -> bool {
+        self.count_owned(index, client) < self.connections[index].owners.len()
     }
 
     fn client(&self, client: u8) -> &Requester {

@@ -4,7 +4,7 @@ use super::{Connection, Kind, Ms, Requester, Schedule, State};
 use super::{OVERDUE, PATIENCE, RUN, SILENCE, TICK};
 use core::net::Ipv4Addr;
 
-/// The use of a connection that can go to another port, from the one that is missed most.
+/// The use of a connection that can go to another port. The first is missed most, and the last least.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Use {
     Busy,
@@ -21,44 +21,56 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
     /// Lets each request begin that can, and opens connections for the others. `is_whole` returns `true` for a client whose
     /// request lies whole in its socket.
     pub fn dispatch(&mut self, is_whole: impl Fn(u8) -> bool) {
-        // Nothing passes on these, since an earlier request waits until they are free.
-        let (mut reserved, mut position) = ([false; N], 0);
+        // Nothing begins on these, since an earlier request waits until they are free.
+        let mut reserved = [false; N];
+        let mut position = 0;
         while let Some(&client) = self.queue.get(position) {
-            position += 1;
-            let (request @ Requester { port, kind, .. }, is_whole) =
-                (*self.client(client), is_whole(client));
-            if !self.is_within_share(request.address, kind, is_whole) {
-                continue;
-            }
-            // A request on another connection could overtake the client's earlier ones.
-            let own = self.connection_of(client);
-            let can_begin = |index: usize| !reserved[index] && self.takes(index, client, is_whole);
-            let best = (0..N)
-                .filter(|index| own.is_none_or(|own| own == *index))
-                .filter(|index| self.flows(&self.connections[*index], port))
-                .min_by_key(|index| (!can_begin(*index), self.connections[*index].owners.len()));
-            match best {
-                Some(index) if can_begin(index) => {
-                    position -= 1;
-                    self.queue.remove(position);
-                    self.begin(index, client);
-                    continue;
-                }
-                Some(index) => reserved[index] = true,
-                None => {}
-            }
-            let enough = if port == self.first_port { Use::Closed } else { Use::FirstPort };
-            if let Some((usage, index)) = self.spare_for(port).filter(|_| own.is_none())
-                && (best.is_none() || usage >= enough && self.now - request.since >= PATIENCE)
-            {
-                reserved[index] = true;
-                let connection = &mut self.connections[index];
-                if usage == Use::LongPoll || connection.owners.is_empty() {
-                    connection.port = port;
-                    connection.state = State::Wanted;
-                }
+            if self.try_begin(client, is_whole(client), &mut reserved) {
+                self.queue.remove(position);
+            } else {
+                position += 1;
             }
         }
+    }
+
+    /// Returns `true` if the request of `client` begins. Otherwise, it reserves the connections that it waits for.
+    fn try_begin(&mut self, client: u8, is_whole: bool, reserved: &mut [bool; N]) -> bool {
+        let Requester { address, port, kind, since, .. } = *self.client(client);
+        if !self.is_within_share(address, kind, is_whole) {
+            return false;
+        }
+        // A request on another connection could overtake the client's earlier ones.
+        let own = self.connection_of(client);
+        let can_begin = |index: usize| !reserved[index] && self.takes(index, client, is_whole);
+        let best = (0..N)
+            .filter(|index| own.is_none_or(|own| own == *index))
+            .filter(|index| self.flows(&self.connections[*index], port))
+            .min_by_key(|index| (!can_begin(*index), self.connections[*index].owners.len()));
+        match best {
+            Some(index) if can_begin(index) => {
+                self.begin(index, client);
+                return true;
+            }
+            Some(index) => reserved[index] = true,
+            None => {}
+        }
+        // This is the most that another port may lose for this request.
+        let affordable = match best {
+            _ if own.is_some() => return false,
+            None => Use::Busy,
+            Some(_) if self.now - since < PATIENCE => return false,
+            Some(_) if port == self.first_port => Use::Closed,
+            Some(_) => Use::FirstPort,
+        };
+        if let Some((usage, index)) = self.spare_for(port).filter(|it| it.0 >= affordable) {
+            reserved[index] = true;
+            let connection = &mut self.connections[index];
+            if usage == Use::LongPoll || connection.owners.is_empty() {
+                connection.port = port;
+                connection.state = State::Wanted;
+            }
+        }
+        false
     }
 
     /// Returns `true` if the Fetch that is passing can wait at its broker, and then lets nothing follow it.
@@ -136,23 +148,21 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
 
     /// Returns `true` if the request of `client` can begin now on a connection that flows.
     fn takes(&self, index: usize, client: u8, is_whole: bool) -> bool {
-        let (connection, (all, own)) = (&self.connections[index], self.in_flight(index, client));
+        let connection = &self.connections[index];
         !connection.is_passing
             && !connection.owners.is_full()
-            && (is_whole || own == all)
+            && (is_whole || !self.has_others(index, client))
             && (connection.work() != Some(Kind::Fetch) || self.client(client).kind == Kind::Fetch)
     }
 
     fn begin(&mut self, index: usize, client: u8) {
-        let (connection, requester) =
-            (&mut self.connections[index], &mut self.clients[usize::from(client)]);
+        let connection = &mut self.connections[index];
+        let requester = &mut self.clients[usize::from(client)];
         if connection.owners.is_empty() {
             connection.due_at = self.now;
             connection.silent_at = self.now;
         }
-        if requester.run_until == 0 {
-            requester.run_until = self.now + RUN;
-        }
+        requester.run_until.get_or_insert(self.now + RUN);
         let result = connection.owners.push_back(Some(client));
         debug_assert!(result.is_ok(), "a full connection takes nothing");
         connection.is_passing = true;

@@ -25,11 +25,12 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
                 && self.now - self.client(client).since >= OVERDUE;
             return is_useless.then_some(Cut::Abandoned);
         };
-        let (all, own) = self.in_flight(index, client);
         let is_behind_download = self.is_download(index) && self.receiver(index) != Some(client);
         match conduct {
             _ if is_behind_download && self.client(client).kind == Kind::Fetch => Some(Cut::Behind),
-            Conduct::Stalled if own < all || self.is_anyone_overdue() => Some(Cut::Stalled),
+            Conduct::Stalled if self.has_others(index, client) || self.is_anyone_overdue() => {
+                Some(Cut::Stalled)
+            }
             Conduct::Left { .. } if self.silence(index) >= SILENCE => Some(Cut::Unanswered),
             _ => None,
         }
