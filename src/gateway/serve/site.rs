@@ -40,11 +40,16 @@ pub trait Site<const N: usize> {
     /// `true` if the program merges the requests of several clients into the `client` of
     /// [`serve`](crate::gateway::Gateway::serve), so that they share one connection. Defaults to `false`.
     ///
-    /// A broker responds in order, so such a program keeps a queue of clients. It adds a client when it begins to supply
-    /// that client's request, supplies no further request before [`handle_request_end`](Self::handle_request_end), and writes
-    /// to the first client in the queue until [`handle_response_end`](Self::handle_response_end). When `serve` returns, it
-    /// closes the clients that are left in the queue. A write that fails or times out ends all responses, so the program
-    /// should discard the bytes for a client that has left or stalls.
+    /// A broker responds in order, so such a program keeps a queue of the requests' clients for each call of `serve`:
+    /// - It adds an entry when it begins to supply a request, whose length it takes from the frame's size. It supplies no
+    ///   further request before [`handle_request_end`](Self::handle_request_end). With `Gateway<N>`, the queue can reach
+    ///   `N + 2` entries, unless the program holds requests back.
+    /// - It writes to the client of the first entry, and removes that entry only at
+    ///   [`handle_response_end`](Self::handle_response_end). It discards the bytes for a client that has left or stalls, since a
+    ///   write that fails or times out ends all responses.
+    /// - If a client leaves within its request, it returns 0 from the read. That request, like a refused one, is the last on
+    ///   the connection. A client that is slow within its request delays all later ones, so prefer requests that have arrived.
+    /// - When `serve` returns, it closes the clients that are left in the queue.
     ///
     /// `serve` then works differently:
     /// - Requests of any API are pipelined, and so is the request for the list of brokers. A broker does not read while it
@@ -126,7 +131,8 @@ pub trait Site<const N: usize> {
     /// Tells a program that [merges clients](Self::MERGES_CLIENTS) that the response to the oldest request has been written
     /// and flushed, or dropped. Only after this call do [`inspect`](Self::inspect) and `client` get any of the next response.
     ///
-    /// If `end` is `Some`, the program closes the client of that request, and the connection goes on for the others:
+    /// If `end` is `Some`, the program closes the client of that request, and the connection goes on for the others. The
+    /// client's later entries stay in the queue, and a request that it has begun has to pass whole.
     ///
     /// | `end` | Cause |
     /// |---|---|
@@ -201,7 +207,7 @@ pub struct Timeouts {
     /// networks forget silent connections.
     pub idle_ms: u32,
     /// The time for a client to continue a request, or to take a response. It also limits `response_ms` once the client
-    /// has closed its side. Defaults to 30 s.
+    /// has closed its side, unless the program merges clients. Defaults to 30 s.
     pub client_ms: u32,
     /// The time for a broker to take bytes, to continue a response, and to respond to Produce or to a request of the
     /// gateway. It also limits the whole wait after [`Upstream::shut_down`]. Defaults to 90 s, since producers let a broker

@@ -41,7 +41,7 @@ pub(super) enum Awaited {
     Glance,
     NextRequest,
     RestOfRequest,
-    /// A response. Bytes of the client end this wait only if the program merges clients. The end of the client's stream
+    /// A response. If the program merges clients, their bytes end this wait. Otherwise they do not, and the client's end
     /// leaves the broker this number of milliseconds.
     Response(u32),
     /// A connection to a broker, or its first response. The client ends this wait only by leaving.

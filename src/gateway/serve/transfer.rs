@@ -175,7 +175,12 @@ async fn watch<const B: usize>(
                 _ => return Wake::Client,
             }
         }
-        site.sleep(if let Awaited::Response(ms) = awaited { ms } else { limit_ms }).await;
+        let rest_ms = match awaited {
+            // With merged clients, the response may be for one that has not left.
+            Awaited::Response(ms) if !merges_clients(site) => ms,
+            _ => limit_ms,
+        };
+        site.sleep(rest_ms).await;
         Wake::Timeout
     };
     let timeout = async move {

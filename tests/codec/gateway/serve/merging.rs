@@ -13,6 +13,8 @@ use std::future::poll_fn;
 use std::task::Poll;
 
 const ROUND_TRIP_MS: u64 = 200;
+/// The start of a request, after which the stream ends.
+const LEAVING: &[u8] = b"\0\0\0\x20\0";
 
 /// Each request stands for a client of its own.
 struct Merger<'w> {
@@ -24,6 +26,7 @@ struct Merger<'w> {
     replies: RefCell<Vec<Reply>>,
     ended: Cell<usize>,
     is_passing: Cell<bool>,
+    has_left: Cell<bool>,
     unflushed: RefCell<Vec<u8>>,
 }
 
@@ -49,9 +52,9 @@ fn world() -> World {
 
 /// Serves requests that arrive at their times, until the connection ends.
 fn merge(world: &World, requests: impl IntoIterator<Item = (u64, Vec<u8>)>) -> (End, Vec<Reply>) {
-    let (replies, ended, is_passing, unflushed) = Default::default();
+    let (replies, ended, is_passing, has_left, unflushed) = Default::default();
     let (start, requests) = (world.now_ms(), RefCell::new(requests.into_iter().collect()));
-    let merger = Merger { world, start, requests, replies, ended, is_passing, unflushed };
+    let merger = Merger { world, start, requests, replies, ended, is_passing, has_left, unflushed };
     let mut buffer = [0xa5; 2_048];
     let end = world.run(filtered(&mut buffer).serve(&merger, FIRST, &mut &*world, &merger));
     (end, merger.replies.take())
@@ -116,6 +119,14 @@ fn a_refused_or_unfinished_request_does_not_end_but_earlier_ones_get_their_respo
         assert_eq!((ends(&replies[..2]), world.take_stored().len()), (vec![None; 2], 2));
         assert!(!replies[2].has_passed && replies[2].end.is_none());
     }
+}
+
+#[test]
+fn a_client_that_leaves_within_a_request_does_not_shorten_the_wait_of_others() {
+    let world = world();
+    world.cluster().delay_ms = 100_000;
+    let (end, replies) = merge(&world, [fetch(), LEAVING.into()].map(|it| (0, it)));
+    assert_eq!((end, ends(&replies[..1])), (End::Truncated, vec![None]));
 }
 
 #[test]
@@ -190,10 +201,12 @@ impl Read for &Merger<'_> {
                 if !self.is_passing.replace(true) {
                     self.replies.borrow_mut().push(Reply::default());
                 }
+                self.has_left.set(bytes == LEAVING);
                 let len = bytes.len().min(buffer.len());
                 buffer[..len].copy_from_slice(bytes.drain(..len).as_slice());
                 Poll::Ready(Ok(len))
             }
+            _ if self.has_left.get() => Poll::Ready(Ok(0)),
             _ => Poll::Pending,
         })
         .await
