@@ -20,8 +20,8 @@ Options, with their defaults:
   shared=0      With 1, they have one address       session=0   The ms of a SASL session, or no limit
   seconds=300   The time for which these work       seed=0      The seed of the losses and the timing
   port=19000    It has to equal `first_port` in the settings
-A power cut lasts up to ten minutes, which the delays include, and cannot be combined with `commands`. With `nat`, `random` fails,
-since a forgotten connection costs its client the socket.";
+A power cut lasts up to ten minutes, which the delays include, and cannot be combined with `commands`. With `nat`, or with more
+clients than sockets, `random` fails, since clients then lose their sockets.";
 
 /// The shape of a site. [`OPTIONS`] explains the fields.
 #[derive(Clone, Copy)]

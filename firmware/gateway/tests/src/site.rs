@@ -77,7 +77,7 @@ impl Setup {
         });
 
         let start = std::time::Instant::now();
-        while !is_done.get() {
+        loop {
             for port in site.network.borrow_mut().step() {
                 site.spawn(cloud::accept(site, cloud, port));
             }
@@ -85,6 +85,10 @@ impl Setup {
                 assert!(round < 10_000, "a task spins");
                 // SAFETY: no task polls the executor, so this call is not reentrant.
                 unsafe { executor.poll() }
+            }
+            // There may be no timer left to advance to.
+            if is_done.get() {
+                return;
             }
             let before = now();
             clock::advance(site.network.borrow().next_step());
