@@ -84,6 +84,7 @@ enum Fate {
 
 impl<const N: usize> Door<N> {
     fn intercept(&self, frame: &[u8]) -> Fate {
+        self.state.borrow_mut().handle_frame(frame);
         let segment = Segment::parse(frame).filter(|it| self.ports.contains(&it.client().port));
         let Some(segment) = segment else { return Fate::Passed };
         if !segment.is_syn() {

@@ -1,4 +1,4 @@
-//! Reads the segments of clients, and writes the frames that the stack gets in place of a SYN.
+//! Reads the segments of clients, and writes the frames that the stack gets from the door.
 
 use super::Ends;
 use core::net::{Ipv4Addr, SocketAddrV4};
@@ -21,13 +21,19 @@ pub struct Segment<'f> {
     tcp: TcpPacket<&'f [u8]>,
 }
 
+/// A device on the local network.
+#[derive(Clone, Copy)]
+pub struct Host {
+    pub mac: EthernetAddress,
+    pub address: Ipv4Addr,
+}
+
 /// The parts of a SYN that a connection needs. Its other options only help large windows, and the client repeats any data.
 #[derive(Clone, Copy)]
 pub struct Syn {
     pub client: Ends,
     client_mac: EthernetAddress,
-    own_mac: EthernetAddress,
-    own_address: Ipv4Addr,
+    pub own: Host,
     sequence: TcpSeqNumber,
     window: u16,
     max_segment_len: u16,
@@ -63,8 +69,7 @@ impl<'f> Segment<'f> {
         Some(Syn {
             client: self.client(),
             client_mac: self.ethernet.src_addr(),
-            own_mac: self.ethernet.dst_addr(),
-            own_address: dst_addr,
+            own: Host { mac: self.ethernet.dst_addr(), address: dst_addr },
             sequence: tcp.seq_number,
             window: tcp.window_len,
             max_segment_len: tcp.max_seg_size.unwrap_or(DEFAULT_SEGMENT_LEN),
@@ -73,6 +78,10 @@ impl<'f> Segment<'f> {
 }
 
 impl Syn {
+    pub const fn sender(&self) -> Host {
+        Host { mac: self.client_mac, address: *self.client.address.ip() }
+    }
+
     /// Returns the SYN, with which the stack sends segments of at most `max_segment_len` bytes.
     pub fn frame(&self, max_segment_len: u16) -> Frame {
         self.segment(
@@ -90,21 +99,6 @@ impl Syn {
     /// data, the RST itself ends the connection.
     pub fn challenge(&self) -> Frame {
         self.segment(TcpControl::Rst, self.sequence + 1, None)
-    }
-
-    /// Returns an ARP reply from the client. smoltcp forgets a neighbour after a minute or when its cache is full, and asks for
-    /// only one a second, so a crowd would otherwise get in at that rate. It ignores the reply if the client is in another subnet.
-    pub fn introduction(&self) -> Frame {
-        let reply = ArpRepr::EthernetIpv4 {
-            operation: ArpOperation::Reply,
-            source_protocol_addr: *self.client.address.ip(),
-            target_protocol_addr: self.own_address,
-            source_hardware_addr: self.client_mac,
-            target_hardware_addr: self.own_mac,
-        };
-        let mut ethernet = self.ethernet(EthernetProtocol::Arp);
-        reply.emit(&mut ArpPacket::new_unchecked(ethernet.payload_mut()));
-        ethernet.into_inner()
     }
 
     fn segment(
@@ -127,10 +121,10 @@ impl Syn {
             timestamp: None,
             payload: &[],
         };
-        let (src_addr, dst_addr) = (*self.client.address.ip(), self.own_address);
+        let (src_addr, dst_addr) = (*self.client.address.ip(), self.own.address);
         let (next_header, payload_len) = (IpProtocol::Tcp, tcp.buffer_len());
         let checksums = &ChecksumCapabilities::default();
-        let mut ethernet = self.ethernet(EthernetProtocol::Ipv4);
+        let mut ethernet = ethernet(self.client_mac, self.own.mac, EthernetProtocol::Ipv4);
         let mut ip = Ipv4Packet::new_unchecked(ethernet.payload_mut());
         Ipv4Repr { src_addr, dst_addr, next_header, payload_len, hop_limit: 64 }
             .emit(&mut ip, checksums);
@@ -138,11 +132,44 @@ impl Syn {
         tcp.emit(packet, &src_addr.into(), &dst_addr.into(), checksums);
         ethernet.into_inner()
     }
+}
 
-    fn ethernet(&self, ethertype: EthernetProtocol) -> EthernetFrame<Frame> {
-        let mut frame = EthernetFrame::new_unchecked([0; _]);
-        EthernetRepr { src_addr: self.client_mac, dst_addr: self.own_mac, ethertype }
-            .emit(&mut frame);
-        frame
+/// Returns an ARP reply from a client. smoltcp forgets a neighbour after a minute or when its cache is full, and asks for only
+/// one a second, so a crowd would otherwise be served at that rate. It ignores the reply if the client is in another subnet.
+pub fn introduction(client: Host, own: Host) -> Frame {
+    let reply = ArpRepr::EthernetIpv4 {
+        operation: ArpOperation::Reply,
+        source_protocol_addr: client.address,
+        target_protocol_addr: own.address,
+        source_hardware_addr: client.mac,
+        target_hardware_addr: own.mac,
+    };
+    let mut ethernet = ethernet(client.mac, own.mac, EthernetProtocol::Arp);
+    reply.emit(&mut ArpPacket::new_unchecked(ethernet.payload_mut()));
+    ethernet.into_inner()
+}
+
+/// Returns the sender of an ARP message for `own`, which the stack puts into its cache.
+pub fn arp_sender(frame: &[u8], own: Host) -> Option<Host> {
+    let ethernet = EthernetFrame::new_checked(frame).ok();
+    let ethernet = ethernet.filter(|it| it.ethertype() == EthernetProtocol::Arp)?;
+    match ArpRepr::parse(&ArpPacket::new_checked(ethernet.payload()).ok()?).ok()? {
+        ArpRepr::EthernetIpv4 {
+            source_hardware_addr: mac,
+            source_protocol_addr: address,
+            target_protocol_addr,
+            ..
+        } if target_protocol_addr == own.address => Some(Host { mac, address }),
+        _ => None,
     }
+}
+
+fn ethernet(
+    src_addr: EthernetAddress,
+    dst_addr: EthernetAddress,
+    ethertype: EthernetProtocol,
+) -> EthernetFrame<Frame> {
+    let mut frame = EthernetFrame::new_unchecked([0; _]);
+    EthernetRepr { src_addr, dst_addr, ethertype }.emit(&mut frame);
+    frame
 }

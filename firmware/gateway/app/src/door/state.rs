@@ -1,9 +1,11 @@
 //! The clients that wait for a socket, and those that have one.
 
 use super::Ends;
-use super::segment::{Frame, Syn};
+use super::segment::{Frame, Host, Syn, arp_sender, introduction};
 use embassy_time::{Duration, Instant};
 use heapless::Vec;
+use smoltcp::config::IFACE_NEIGHBOR_CACHE_COUNT;
+use smoltcp::wire::EthernetAddress;
 
 /// The number of SYNs that can wait. Further ones are dropped, and their clients repeat them.
 pub const BACKLOG: usize = 32;
@@ -20,6 +22,11 @@ pub struct State<const N: usize> {
     stage: Stage,
     /// The clients that have a socket, oldest first. One that has restarted can be here twice.
     connections: Vec<Connection, N>,
+    /// The receiver of the SYN of the newest connection.
+    own: Option<Host>,
+    /// The number of connections whose clients have been introduced again since the stack has last cached a neighbour. A
+    /// passing crowd would otherwise push the silent ones out of its cache.
+    reintroduced: usize,
     /// For each connection that could make room, the time at which it became idle.
     idle: Vec<Instant, N>,
     /// The number of connections that are making room, and are not closed yet.
@@ -39,7 +46,7 @@ struct Waiter {
 enum Stage {
     NoSocket,
     NoClient,
-    /// The socket listens for the oldest client, so the stack gets an [introduction](Syn::introduction) next.
+    /// The socket listens for the oldest client, so the stack gets an [`introduction`] next.
     Chosen {
         max_segment_len: u16,
     },
@@ -52,6 +59,7 @@ enum Stage {
 
 struct Connection {
     client: Ends,
+    mac: EthernetAddress,
     /// The low bits of the time of the client's last segment, in milliseconds.
     heard_ms: u32,
     /// `true` if that segment was an RST. The socket's task may not notice that before its broker responds.
@@ -73,8 +81,27 @@ impl<const N: usize> State<N> {
             backlog: Vec::new(),
             stage: Stage::NoSocket,
             connections: Vec::new(),
+            own: None,
+            reintroduced: 0,
             idle: Vec::new(),
             leaving: 0,
+        }
+    }
+
+    /// Takes any frame of the driver.
+    pub fn handle_frame(&mut self, frame: &[u8]) {
+        if let Some(sender) = self.own.and_then(|own| arp_sender(frame, own)) {
+            self.handle_neighbour(sender);
+        }
+    }
+
+    /// Takes a neighbour that the stack puts into its cache. Its address may have belonged to another device.
+    fn handle_neighbour(&mut self, neighbour: Host) {
+        self.reintroduced = 0;
+        for connection in &mut self.connections {
+            if *connection.client.address.ip() == neighbour.address {
+                connection.mac = neighbour.mac;
+            }
         }
     }
 
@@ -99,7 +126,8 @@ impl<const N: usize> State<N> {
     /// Takes any other segment.
     pub fn handle_segment(&mut self, client: Ends, is_reset: bool) {
         if let Some(connection) = self.connections.iter_mut().rfind(|it| it.client == client) {
-            *connection = Connection { client, heard_ms: now_ms(), is_reset };
+            connection.heard_ms = now_ms();
+            connection.is_reset = is_reset;
         }
     }
 
@@ -115,22 +143,28 @@ impl<const N: usize> State<N> {
     /// Chooses the client for that socket.
     pub fn next_client(&mut self, max_segment_len: u16) -> Option<Ends> {
         self.forget_old_syns();
-        let client = self.backlog.first()?.syn.client;
+        let syn = self.backlog.first()?.syn;
         self.stage = Stage::Chosen { max_segment_len };
-        Some(client)
+        self.handle_neighbour(syn.sender());
+        Some(syn.client)
     }
 
     pub fn is_frame_due(&self) -> bool {
-        matches!(self.stage, Stage::Chosen { .. } | Stage::Introduced { .. })
+        self.next_to_reintroduce().is_some()
+            || matches!(self.stage, Stage::Chosen { .. } | Stage::Introduced { .. })
     }
 
     /// Returns the frame that is due for the stack.
     pub fn next_frame(&mut self) -> Option<Frame> {
+        if let Some(&Connection { client, mac, .. }) = self.next_to_reintroduce() {
+            self.reintroduced += 1;
+            return Some(introduction(Host { mac, address: *client.address.ip() }, self.own?));
+        }
         let syn = self.backlog.first()?.syn;
         match self.stage {
             Stage::Chosen { max_segment_len } => {
                 self.stage = Stage::Introduced { max_segment_len };
-                Some(syn.introduction())
+                Some(introduction(syn.sender(), syn.own))
             }
             Stage::Introduced { max_segment_len } => {
                 self.stage = Stage::Passed;
@@ -141,13 +175,16 @@ impl<const N: usize> State<N> {
     }
 
     pub fn handle_handshake(&mut self, client: Ends, is_connected: bool) {
-        self.backlog.retain(|waiter| waiter.syn.client != client);
         self.stage = if is_connected { Stage::NoSocket } else { Stage::NoClient };
-        if is_connected {
-            let result =
-                self.connections.push(Connection { client, heard_ms: now_ms(), is_reset: false });
+        // The chosen client has stayed first in the backlog.
+        if is_connected && let Some(&Waiter { syn, .. }) = self.backlog.first() {
+            self.own = Some(syn.own);
+            let mac = syn.sender().mac;
+            let connection = Connection { client, mac, heard_ms: now_ms(), is_reset: false };
+            let result = self.connections.push(connection);
             debug_assert!(result.is_ok(), "the door has more than N sockets");
         }
+        self.backlog.retain(|waiter| waiter.syn.client != client);
     }
 
     pub fn handle_close(&mut self, client: Ends) {
@@ -190,6 +227,11 @@ impl<const N: usize> State<N> {
     pub fn is_anyone_overdue(&mut self) -> bool {
         let shortage = self.shortage();
         self.backlog.iter().rev().take(shortage).any(|waiter| waiter.since.elapsed() >= OVERDUE)
+    }
+
+    fn next_to_reintroduce(&self) -> Option<&Connection> {
+        // In a smaller cache, the clients would push out the router and the brokers.
+        self.connections.get(self.reintroduced).filter(|_| 2 * N <= IFACE_NEIGHBOR_CACHE_COUNT)
     }
 
     /// Returns the number of clients for which no socket is free or about to be.

@@ -8,6 +8,8 @@ use crate::peer::{Peer, api_versions, fetch, offset_in, produce, receive, upload
 use crate::setup::Setup;
 use crate::site::{DNS_SERVER, Site, leak};
 use embassy_futures::join::{join, join_array};
+use embassy_net::Stack;
+use embassy_net::tcp::TcpSocket;
 use embassy_net::udp::{PacketMetadata, UdpSocket};
 use embassy_time::{Duration, Instant, Timer, with_timeout};
 use embedded_io_async::Write;
@@ -18,6 +20,8 @@ cases![
     beside_ten_devices_without_power,
     beside_ten_devices_without_power_with_a_local_cluster,
     beside_ten_devices_without_power_in_a_crowd,
+    silent_clients_outlast_a_crowd_of_clients,
+    silent_clients_outlast_a_crowd_that_only_asks_for_the_mac,
     beside_an_absent_time_server,
     beside_a_dns_server_without_power,
     the_gateway_finds_a_router_that_has_restarted,
@@ -103,6 +107,47 @@ fn beside_ten_devices_without_power_in_a_crowd(setup: Setup) {
         site.spawn(late);
         // The cold start has its own case.
         assert!(devices::run(site, 200).await.readings.worst() <= 3_000);
+    });
+}
+
+/// `crowd` has more addresses than the stack's cache of neighbours, and the stack asks for only one neighbour a second.
+async fn require_service_after(site: &'static Site, crowd: impl Future<Output = ()>) {
+    let mut peers = join_array([(); 20].map(|()| Peer::new(site, site.port_of(UP, 0)))).await;
+    time_record(&mut peers[0], 0).await;
+    crowd.await;
+    let delays = join_array(peers.each_mut().map(|peer| time_record(peer, 0))).await;
+    assert!(delays.iter().all(|ms| *ms < 1_000), "{delays:?}");
+}
+
+/// Lets a node ask for the gateway's MAC, without becoming a client.
+async fn knock(node: Stack<'static>) {
+    let mut socket = TcpSocket::new(node, leak([0; 64]), leak([0; 64]));
+    socket.connect((address(ENTRANCE), 9)).await.unwrap_err();
+}
+
+fn silent_clients_outlast_a_crowd_of_clients(setup: Setup) {
+    setup.run(async |site| {
+        let nodes = [(); 100].map(|()| site.add_node::<2>());
+        for node in nodes {
+            knock(node).await;
+        }
+        let crowd = async {
+            for node in nodes {
+                Peer::connect(node, site.setup.port).await.reset().await;
+            }
+        };
+        require_service_after(site, crowd).await;
+    });
+}
+
+fn silent_clients_outlast_a_crowd_that_only_asks_for_the_mac(setup: Setup) {
+    setup.run(async |site| {
+        let crowd = async {
+            for _ in 0..100 {
+                knock(site.add_node::<2>()).await;
+            }
+        };
+        require_service_after(site, crowd).await;
     });
 }
 
