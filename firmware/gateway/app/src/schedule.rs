@@ -7,8 +7,8 @@
 //! 1. Requests pass in the order of their arrival, but a client with records in flight keeps its place for [`RUN`].
 //! 2. Only a request that lies whole in its socket follows another client's. Only a Fetch follows a Fetch. Nothing follows a
 //!    join, a poll or a download, and nothing goes on a late connection.
-//! 3. No [kind](Kind) of request that takes long has all connections, and neither does one address. While others use the
-//!    gateway, an address has half of the connections for uploads and downloads.
+//! 3. No [kind](Kind) of request that takes long has all connections. While others use the gateway, an address has half of the
+//!    connections for uploads, downloads and requests that do not lie whole in their sockets.
 //! 4. A port whose connections take no request gets the one that is missed least. If its clients only wait for long, it gets
 //!    one that is closed or has opened for the first port.
 //! 5. A Fetch waits at its broker if a connection can be spared, and otherwise at the gateway.

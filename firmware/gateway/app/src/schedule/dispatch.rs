@@ -92,11 +92,12 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
     /// Returns `false` if a request has to wait for others of its kind or its address.
     fn is_within_share(&self, address: Ipv4Addr, kind: Kind, is_whole: bool) -> bool {
         let long = if kind == Kind::Fetch { Kind::Download } else { kind };
-        let has_to_leave_one = !is_whole && self.has_company(address);
+        // The client decides how long such a request takes, whatever its length.
+        let is_limited = !is_whole && self.has_company(address);
         let held = self.count(|it| {
             (it.is_passing || it.work() == Some(Kind::Download)) && self.holder(it) == Some(address)
         });
-        self.room_for(address, long) > 0 && !(has_to_leave_one && held + 1 >= N)
+        self.room_for(address, long) > 0 && !(is_limited && held >= N / 2)
     }
 
     /// Returns the number of further connections that `address` can have for a kind. It is negative if too many responses
