@@ -4,7 +4,8 @@
 //! get their responses in order. A connection is *late* once it has gone without the end of a response, or without a new request,
 //! for as long as it took to open. A *poll* is a Fetch that waits at its broker, and a *download* is a long response.
 //!
-//! 1. Requests pass in the order of their arrival, but a client with records in flight keeps its place for [`RUN`].
+//! 1. Requests pass in the order of their arrival, but a client with records in flight keeps its place for [`RUN`]. A Fetch
+//!    that would follow records waits for three times as long as the last one took, up to [`OVERDUE`].
 //! 2. Only a request that lies whole in its socket follows another client's. Only a Fetch follows a Fetch. Nothing follows a
 //!    join, a poll or a download, and nothing goes on a late connection.
 //! 3. No [kind](Kind) of request that takes long has all connections. While others use the gateway, an address has half of the
@@ -98,6 +99,9 @@ struct Connection {
     silent_at: Ms,
     /// The time for which a poll lets the broker be silent.
     wait_ms: Ms,
+    /// The time before which no Fetch follows a Produce. A consumer that keeps up fetches again at once, and since no record
+    /// follows a Fetch, its producers would get only a few requests through in each round trip.
+    fetches_at: Ms,
     opened_at: Ms,
     /// The time that opening took. A wait is worth another handshake once it is as long as that, on any link and processor.
     cost: Ms,
@@ -203,6 +207,9 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             connection.cost = (self.now - connection.opened_at).clamp(PATIENCE, SILENCE);
             connection.opened_at = self.now;
         }
+        if connection.kind == Kind::Fetch {
+            connection.fetches_at = self.now + OVERDUE.min(3 * (self.now - connection.began_at));
+        }
         connection.owners.pop_front();
         connection.due_at = self.now;
         connection.received = 0;
@@ -299,6 +306,7 @@ impl Connection {
         received: 0,
         silent_at: 0,
         wait_ms: 0,
+        fetches_at: 0,
         opened_at: 0,
         cost: 0,
     };

@@ -54,11 +54,16 @@ impl Peer {
     pub async fn read_backlog(&mut self, count: i64) {
         let mut offset = 0;
         while offset < count {
-            let body = self.ask(&fetch(DOWN, 0, offset, 500)).await.unwrap();
-            assert!(body.len() < 17_000);
-            let partition = FetchResponse::decode(FETCH_VERSION, &body).unwrap().only().unwrap();
-            offset += Batches::new(partition.records.unwrap().0).flatten().count() as i64;
+            offset += self.count_fetched(DOWN, offset).await;
         }
+    }
+
+    /// Fetches from the first partition of `topic`, and returns the number of batches.
+    pub async fn count_fetched(&mut self, topic: &str, offset: i64) -> i64 {
+        let body = self.ask(&fetch(topic, 0, offset, 500)).await.unwrap();
+        assert!(body.len() < 17_000);
+        let partition = FetchResponse::decode(FETCH_VERSION, &body).unwrap().only().unwrap();
+        Batches::new(partition.records.unwrap().0).flatten().count() as i64
     }
 
     pub async fn reset(mut self) {

@@ -47,6 +47,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             .filter(|index| self.flows(&self.connections[*index], port))
             .min_by_key(|index| (!can_begin(*index), self.connections[*index].owners.len()));
         match best {
+            Some(index) if kind == Kind::Fetch && self.prefers_records(index) => {}
             Some(index) if can_begin(index) => {
                 self.begin(index, client);
                 return true;
@@ -154,6 +155,11 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             && !connection.owners.is_full()
             && (is_whole || !self.has_others(index, client))
             && (connection.work() != Some(Kind::Fetch) || self.client(client).kind == Kind::Fetch)
+    }
+
+    fn prefers_records(&self, index: usize) -> bool {
+        let connection = &self.connections[index];
+        connection.work() == Some(Kind::Produce) && self.now < connection.fetches_at
     }
 
     fn begin(&mut self, index: usize, client: u8) {

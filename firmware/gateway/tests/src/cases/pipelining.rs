@@ -30,6 +30,7 @@ cases![
     clients_that_trickle_on_all_connections_lose_them,
     an_address_leaves_uploads_and_fetches_to_others,
     small_requests_keep_up_beside_batches,
+    small_requests_keep_up_beside_their_consumer,
     backlogs_of_medium_requests_fill_the_window,
     a_busy_broker_gets_further_connections,
     a_fade_of_60_s_loses_no_record_with_acks_0,
@@ -311,6 +312,20 @@ fn small_requests_keep_up_beside_batches(setup: Setup) {
         Timer::after_secs(30).await;
         println!("{} small and {} large requests", small.get(), large.get());
         assert!(small.get() >= 600 && large.get() >= 10);
+    });
+}
+
+fn small_requests_keep_up_beside_their_consumer(setup: Setup) {
+    Setup { brokers: 4, ..setup }.run(async |site| {
+        occupy_other_connections(site).await;
+        let [mut consumer] = peers(site, 0).await;
+        let (stored, end, mut read) = (stream(site, 0, 20).await, now() + 30_000, 0);
+        while now() < end {
+            read += consumer.count_fetched(UP, read).await;
+        }
+        println!("{} records are stored, and {read} read", stored.get());
+        // If each Fetch followed at once, about 600 would be stored.
+        assert!(stored.get() >= 2_800 && read >= 1_000);
     });
 }
 
