@@ -88,7 +88,7 @@ fn fifty_sensors_start_at_600_ms(setup: Setup) {
 }
 
 fn two_hundred_devices(setup: Setup) {
-    require_median(Setup { sensors: 100, edges: 100, interval_ms: 60_000, ..setup }, 850);
+    require_median(Setup { sensors: 100, edges: 100, interval_ms: 60_000, ..setup }, 780);
 }
 
 fn require_medians_with_commands(setup: Setup, readings_ms: u64, commands_ms: u64) {
