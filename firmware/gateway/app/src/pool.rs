@@ -346,7 +346,7 @@ impl Pool {
         self.dispatch();
     }
 
-    /// Resets `client` if it has waited in vain for a connection of `port`, so that it looks for another broker.
+    /// Resets `client` if it waits for `port`, whose connection has failed to open, so that it looks for another broker.
     fn turn_away(&mut self, client: u8, port: u16) {
         let Some(turn) = &self.loans[usize::from(client)].turn else { return };
         let is_waiting = turn.client.ends.port == port

@@ -22,7 +22,7 @@ pub struct State<const N: usize> {
     stage: Stage,
     /// The clients that have a socket, oldest first. One that has restarted can be here twice.
     connections: Vec<Connection, N>,
-    /// The receiver of the SYN of the newest connection.
+    /// The gateway's own MAC and address, which the newest connection's SYN has named.
     own: Option<Host>,
     /// The number of connections whose clients have been introduced again since the stack has last cached a neighbour. A
     /// passing crowd would otherwise push the silent ones out of its cache.

@@ -157,6 +157,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             && (connection.work() != Some(Kind::Fetch) || self.client(client).kind == Kind::Fetch)
     }
 
+    /// Returns `true` if a Fetch has to leave a connection to the Produce requests that use it.
     fn prefers_records(&self, index: usize) -> bool {
         let connection = &self.connections[index];
         connection.work() == Some(Kind::Produce) && self.now < connection.fetches_at

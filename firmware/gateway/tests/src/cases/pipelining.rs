@@ -336,7 +336,7 @@ fn backlogs_of_medium_requests_fill_the_window(setup: Setup) {
         Timer::after_secs(30).await;
         let counts = counts.map(Cell::get);
         println!("{counts:?} requests");
-        // With one request in each round trip, each client would have 37.
+        // Each client would have 37 if a round trip carried only one request.
         assert!(counts.iter().all(|count| *count >= 80));
     });
 }
