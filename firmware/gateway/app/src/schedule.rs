@@ -100,7 +100,8 @@ struct Connection {
     /// The time for which a poll lets the broker be silent.
     wait_ms: Ms,
     /// The time before which no Fetch follows a Produce. A consumer that keeps up fetches again at once, and since no record
-    /// follows a Fetch, its producers would get only a few requests through in each round trip.
+    /// follows a Fetch, its producers would get only a few requests through in each round trip. The pause is at most
+    /// [`OVERDUE`], since the consumer's timeout has to cover it as well as the fetches of all others.
     fetches_at: Ms,
     opened_at: Ms,
     /// The time that opening took. A wait is worth another handshake once it is as long as that, on any link and processor.

@@ -9,7 +9,7 @@ Options, with their defaults:
   loss=0        The packets of 1,000 that it loses  mtu=1500    Its longest packet
   nat=0         The mean seconds until its NAT forgets all connections, or never
   lan=0         The frames of 1,000 that the local network loses
-  acks=0        The ms, up to 500, by which clients delay the acknowledgement of a lone segment
+  acks=0        The ms, up to 500, by which clients delay TCP's acknowledgement of a lone segment
   produce=0     The ms that a broker takes for each Produce
   brokers=3     Each leads a partition of plant.up  direct=0    With 1, clients do without the gateway
   backlog=0     The 1 KB records in plant.down      forbidden=0 Further topics that the filter forbids
@@ -20,8 +20,8 @@ Options, with their defaults:
   shared=0      With 1, they have one address       session=0   The ms of a SASL session, or no limit
   seconds=300   The time for which these work       seed=0      The seed of the losses and the timing
   port=19000    It has to equal `first_port` in the settings
-A power cut lasts up to ten minutes, which the delays include, and cannot be combined with `commands`. With `nat`, or with more
-clients than sockets, `random` fails, since clients then lose their sockets.";
+A power cut lasts up to ten minutes, which the delays include, and cannot be combined with `commands`. `random` can fail with `nat` or
+`lan`, or if the sockets run out, since clients then lose their sockets. A faulty client can hold more than one.";
 
 /// The shape of a site. [`OPTIONS`] explains the fields.
 #[derive(Clone, Copy)]
