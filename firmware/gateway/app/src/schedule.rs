@@ -13,8 +13,8 @@
 //! 4. A port whose connections take no request gets the one that is missed least. If its clients only wait for long, it gets
 //!    one that is closed or has opened for the first port.
 //! 5. A Fetch waits at its broker if a connection can be spared, and otherwise at the gateway.
-//! 6. A client loses its socket if it stalls while others wait, if it has left and is not served in time, or if its Fetch is
-//!    behind a download. [`verdict`] has these rules, and those that end a connection.
+//! 6. A client loses its socket if it stalls while others wait, if it has left and is not served in time, or if its Fetch has
+//!    followed a download. [`verdict`] has these rules, and those that end a connection.
 //!
 //! ```text
 //! Closed ─▶ Wanted ─▶ Opening ─▶ Open      When a connection ends, it becomes Closed unless it is Wanted.

@@ -31,6 +31,7 @@ cases![
     an_address_leaves_uploads_and_fetches_to_others,
     small_requests_keep_up_beside_batches,
     small_requests_keep_up_beside_their_consumer,
+    busy_consumers_fetch_in_time_beside_small_requests,
     backlogs_of_medium_requests_fill_the_window,
     a_busy_broker_gets_further_connections,
     a_fade_of_60_s_loses_no_record_with_acks_0,
@@ -326,6 +327,37 @@ fn small_requests_keep_up_beside_their_consumer(setup: Setup) {
         println!("{} records are stored, and {read} read", stored.get());
         // If each Fetch followed at once, about 600 would be stored.
         assert!(stored.get() >= 2_800 && read >= 1_000);
+    });
+}
+
+/// Each of the three leaders has a stream of records, and three consumers that are behind.
+fn busy_consumers_fetch_in_time_beside_small_requests(setup: Setup) {
+    Setup { round_trip_ms: 600, ..setup }.run(async |site| {
+        let streams = join_array([0, 1, 2].map(|partition| stream(site, partition, 20))).await;
+        let count_for_a_minute = async || {
+            Timer::after_secs(30).await;
+            streams.iter().for_each(|count| count.set(0));
+            Timer::after_secs(60).await;
+            streams.iter().map(|count| count.get()).sum::<u64>()
+        };
+        let (without, longest_ms) = (count_for_a_minute().await, &*leak(Cell::new(0)));
+        for partition in [0, 1, 2].repeat(3) {
+            let mut consumer = Peer::new(site, site.port_of(UP, partition)).await;
+            site.spawn(async move {
+                loop {
+                    let start = now();
+                    consumer.ask(&fetch(UP, partition, 0, 500)).await.expect("a lost socket");
+                    longest_ms.update(|ms| ms.max(now() - start));
+                }
+            });
+        }
+        let with = count_for_a_minute().await;
+        println!(
+            "{without} records without consumers, and {with} with; the longest Fetch takes {} ms",
+            longest_ms.get()
+        );
+        // Without the pause after fetches, a sixth would be stored. Without its limit, a Fetch would take almost a minute.
+        assert!(with > without / 3 && longest_ms.get() < 15_000);
     });
 }
 
