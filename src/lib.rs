@@ -157,8 +157,7 @@ pub mod frame;
 pub mod gateway;
 #[cfg(feature = "inspect")]
 pub mod inspect;
-#[cfg(test)]
-mod linear;
+mod linear_time;
 #[cfg(feature = "defmt")]
 mod logging;
 mod message;
@@ -166,7 +165,6 @@ pub mod pinned;
 pub mod record;
 pub mod schema;
 pub mod session;
-mod steps;
 mod stream;
 mod wire;
 

@@ -3,8 +3,8 @@
 use super::fault::{Fault, What};
 use super::{Context, Elements, Extent, FromWire, PassOne, copy_exact, is_marker, is_true, varint};
 use crate::error::ErrorKind;
+use crate::linear_time;
 use crate::schema::{FieldId, Kind, StructSchema};
-use crate::steps;
 
 /// Reads values from the start of a slice.
 ///
@@ -76,7 +76,7 @@ impl<'a> Reader<'a> {
     /// Reads the next `n` bytes.
     #[inline]
     pub(crate) fn take(&mut self, n: usize) -> Result<&'a [u8], ErrorKind> {
-        steps::count(n.min(self.rest.len()) + 1);
+        linear_time::add_steps(n.min(self.rest.len()) + 1);
         match self.rest.split_at_checked(n) {
             Some((head, rest)) => {
                 self.rest = rest;
@@ -94,7 +94,7 @@ impl<'a> Reader<'a> {
     /// Reads the next `N` bytes.
     #[inline(always)]
     pub(crate) fn array<const N: usize>(&mut self) -> Result<[u8; N], ErrorKind> {
-        steps::count(1);
+        linear_time::add_steps(1);
         match self.rest.split_first_chunk() {
             Some((head, rest)) => {
                 self.rest = rest;
@@ -107,7 +107,7 @@ impl<'a> Reader<'a> {
     tuned! {
         /// Reads the next `N` bytes. Returns zeros if the read fails.
         pub(crate) fn array_or_zero<const N: usize>(&mut self, kind: Kind, field: FieldId) -> [u8; N] {
-            steps::count(1);
+            linear_time::add_steps(1);
             match self.rest.split_first_chunk() {
                 Some((head, rest)) => {
                     self.rest = rest;
@@ -126,7 +126,7 @@ impl<'a> Reader<'a> {
     /// read fails.
     #[inline(always)]
     pub(crate) fn number(&mut self, out: &mut [u8], kind: Kind, cx: Context, field: FieldId) {
-        steps::count(1);
+        linear_time::add_steps(1);
         let is_there = match self.rest.split_at_checked(out.len()) {
             Some((bytes, _)) if kind == Kind::Bool && cx.is_strict() && bytes > &[1] => false,
             Some((bytes, rest)) => {
@@ -183,7 +183,7 @@ impl<'a> Reader<'a> {
     /// Reads an unsigned varint of 32 bits.
     #[inline(always)]
     pub(crate) fn uvarint(&mut self, cx: Context) -> Result<u32, ErrorKind> {
-        steps::count(1);
+        linear_time::add_steps(1);
         let short = shortcut!(match self.rest {
             [byte @ 0..=0x7f, rest @ ..] => Some((u32::from(*byte), rest)),
             _ => None,
@@ -207,7 +207,7 @@ impl<'a> Reader<'a> {
     #[doc(hidden)]
     #[inline(always)]
     pub fn __has_no_tags(&mut self) -> bool {
-        steps::count(1);
+        linear_time::add_steps(1);
         match self.rest {
             [0, rest @ ..] => {
                 self.rest = rest;

@@ -1,11 +1,11 @@
 //! Checks that text is UTF-8: all at once, or byte by byte if the text comes in chunks.
 
-use crate::steps;
+use crate::linear_time;
 use core::str;
 
 #[inline]
 pub(crate) fn is_utf8(bytes: &[u8]) -> bool {
-    steps::count(bytes.len());
+    linear_time::add_steps(bytes.len());
     // Most strings are ASCII, which is faster to check.
     let is_ascii = shortcut!(is_short_ascii(bytes)).unwrap_or_else(|| bytes.is_ascii());
     is_ascii || str::from_utf8(bytes).is_ok()
@@ -48,7 +48,7 @@ impl Utf8 {
 
     /// Checks the next byte. Returns `false` if it is invalid.
     pub(crate) fn push(&mut self, byte: u8) -> bool {
-        steps::count(1);
+        linear_time::add_steps(1);
         let (mut low, mut high) = (0x80, 0xbf);
         if self.left != 0 {
             if byte < self.low || self.high < byte {

@@ -14,8 +14,8 @@ use super::{
     copy_short, varint,
 };
 use crate::error::{Error, ErrorKind, Result};
+use crate::linear_time;
 use crate::schema::FieldId;
-use crate::steps;
 use core::cell::Cell;
 use core::mem;
 
@@ -139,7 +139,7 @@ impl<'b> Writer<'b> {
     /// fit.
     #[inline(always)]
     pub(crate) fn run(&mut self, n: usize) -> &'b mut [u8] {
-        steps::count(n);
+        linear_time::add_steps(n);
         let rest = mem::take(&mut self.rest);
         let len = rest.len();
         match rest.split_at_mut_checked(n) {
@@ -165,7 +165,7 @@ impl<'b> Writer<'b> {
     /// Returns the next `n` bytes of the buffer for the caller to fill, or `None` if they do not fit.
     #[inline]
     pub(crate) fn take(&mut self, n: usize) -> Option<&mut [u8]> {
-        steps::count(n);
+        linear_time::add_steps(n);
         let rest = mem::take(&mut self.rest);
         if rest.len() < n {
             self.room.lacks(n - rest.len());

@@ -7,7 +7,7 @@ use std::path::Path;
 /// The modules from the lowest layer to the highest. The documentation of each describes it.
 const LAYERS: [&str; 19] = [
     "tuning",
-    "steps",
+    "linear_time",
     "schema",
     "error",
     "wire",
@@ -49,7 +49,6 @@ fn modules_use_only_those_below() {
 fn all_modules_have_a_layer() {
     let root = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/src/lib.rs")).unwrap();
     let modules: BTreeSet<_> = root
-        .replace("#[cfg(test)]\nmod ", "")
         .lines()
         .filter_map(|line| line.trim_start_matches("pub ").strip_prefix("mod ")?.strip_suffix(';'))
         .map(str::to_owned)
@@ -57,16 +56,25 @@ fn all_modules_have_a_layer() {
     assert_eq!(modules, LAYERS.map(str::to_owned).into_iter().collect());
 }
 
+#[test]
+fn architecture_lists_the_layers_from_the_highest() {
+    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/ARCHITECTURE.md")).unwrap();
+    let rows = page.lines().skip_while(|line| !line.starts_with("| Module |")).skip(2);
+    let listed: Vec<_> = rows.map_while(|row| row.split('`').nth(1)).collect();
+    assert_eq!(listed, Vec::from_iter(LAYERS.into_iter().rev()));
+}
+
 /// Adds the modules that a file, or the files in a folder, refer to by `crate::`.
 fn uses(path: &Path, used: &mut BTreeSet<String>) {
+    // Unit tests may use all modules, both in a module `tests` and at the end of a file.
+    if path.file_stem().is_some_and(|name| name == "tests") {
+        return;
+    }
     if path.is_dir() {
         for entry in fs::read_dir(path).unwrap() {
             uses(&entry.unwrap().path(), used);
         }
-    } else if let Ok(text) = fs::read_to_string(path)
-        && !path.ends_with("tests.rs")
-    {
-        // Unit tests may use all modules, both in `tests.rs` and at the end of a file.
+    } else if let Ok(text) = fs::read_to_string(path) {
         let code = text.split("#[cfg(test)]\nmod tests").next().unwrap_or_default();
         for line in code.lines().filter(|line| !line.trim_start().starts_with("//")) {
             for name in line.split("crate::").skip(1) {

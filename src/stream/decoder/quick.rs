@@ -3,8 +3,8 @@
 
 use super::{Decoder, Step};
 use crate::error::Result;
+use crate::linear_time;
 use crate::schema::{Field, FieldId, FieldSchema, Kind};
-use crate::steps;
 use crate::stream::{Chunk, Event, EventKind};
 use crate::wire::{Extent, FromWire, Reader, is_utf8};
 
@@ -39,7 +39,7 @@ impl Decoder {
     /// [`general`](Self::general) then has to read the event, and `step` says where to continue.
     #[inline(always)]
     pub(super) fn quick<'i>(&mut self, input: &mut &'i [u8]) -> Option<EventKind<'i>> {
-        steps::count(1);
+        linear_time::add_steps(1);
         if self.slow {
             return None;
         }

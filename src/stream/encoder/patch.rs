@@ -5,15 +5,15 @@
 //! are written out of order are sorted once, at the end of their structure.
 
 use super::{Done, Encoder, Level, Place};
+use crate::linear_time;
 use crate::schema::{FieldId, StructSchema};
-use crate::steps;
 use crate::wire::{Context, Extent, Reader, copy_exact, move_within, varint};
 use core::ops::Range;
 
 impl Encoder<'_> {
     tuned! {
         pub(super) fn write(&mut self, bytes: &[u8]) {
-            steps::count(bytes.len());
+            linear_time::add_steps(bytes.len());
             let end = self.position.saturating_add(bytes.len());
             let rest = self.buffer.get_mut(self.position..);
             if let Some(out) = rest.and_then(|rest| rest.get_mut(..bytes.len())) {

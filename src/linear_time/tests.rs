@@ -12,10 +12,10 @@
 
 mod inputs;
 
+use super::STEPS;
 use crate::capture::{Capture, CapturedTaggedFields, TruncatedString, TruncatedVec};
 use crate::define::since;
 use crate::message::{Array, Message, Records};
-use crate::steps;
 use crate::stream::{Decoder, Edit, EventKind, Transcoder, patch};
 use crate::wire::Mode;
 use inputs::{Make, Shape, uvarint};
@@ -81,27 +81,34 @@ crate::capture! {
     struct Last1: Level1 { flag: bool }
 }
 
+/// Returns the number of steps that `work` takes.
+fn steps_of(work: impl FnOnce()) -> u64 {
+    STEPS.set(0);
+    work();
+    STEPS.get()
+}
+
 /// Processes a message in every way, in chunks of each of these sizes. Returns the name of each way and the
 /// number of steps that it takes. Ignores errors.
 fn ways(version: i16, body: &[u8], pieces: &[usize]) -> Vec<(&'static str, u64)> {
     let (mut ways, message) = (Vec::new(), &Root::SCHEMA);
     for mode in [Mode::Strict, Mode::Lenient] {
-        ways.push(("typed", steps::of(|| typed(mode, version, body))));
+        ways.push(("typed", steps_of(|| typed(mode, version, body))));
         for &piece in pieces {
-            ways.push(("events", steps::of(|| events(mode, version, body, piece, None))));
+            ways.push(("events", steps_of(|| events(mode, version, body, piece, None))));
             for level in 0..=3 {
                 let skip = || events(mode, version, body, piece, Some(level));
-                ways.push(("skip", steps::of(skip)));
+                ways.push(("skip", steps_of(skip)));
             }
             for every in [usize::MAX, 3] {
-                ways.push(("copy", steps::of(|| copy(mode, version, body, piece, every))));
+                ways.push(("copy", steps_of(|| copy(mode, version, body, piece, every))));
             }
-            ways.push(("capture", steps::of(|| capture::<RootKept>(mode, version, body, piece))));
-            ways.push(("pass", steps::of(|| capture::<Nothing>(mode, version, body, piece))));
-            ways.push(("last", steps::of(|| capture::<Last>(mode, version, body, piece))));
+            ways.push(("capture", steps_of(|| capture::<RootKept>(mode, version, body, piece))));
+            ways.push(("pass", steps_of(|| capture::<Nothing>(mode, version, body, piece))));
+            ways.push(("last", steps_of(|| capture::<Last>(mode, version, body, piece))));
         }
         let change = || _ = patch(message, version, &mut body.to_vec(), |_| None);
-        ways.push(("patch", steps::of(change)));
+        ways.push(("patch", steps_of(change)));
     }
     ways
 }
