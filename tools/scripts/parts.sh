@@ -62,7 +62,7 @@ part_style() {
     rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
     git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
     ruff check -q --no-cache firmware/qemu tools/conformance/clients/gateway
-    ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,replay,clients/gateway/trials} tools/released
+    ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,replay,clients/gateway/trials} tools/released firmware/gateway/tests
     test -z "$(gofmt -l tools/conformance/{tls,other-brokers,clients/franz-go/gateway,clients/gateway})"
     go vet tools/conformance/tls/front.go
     go vet -C tools/conformance/other-brokers/kfake .
@@ -193,7 +193,7 @@ part_big-endian() {
     export CARGO_TARGET_S390X_UNKNOWN_LINUX_GNU_LINKER=s390x-linux-gnu-gcc
     export CARGO_TARGET_S390X_UNKNOWN_LINUX_GNU_RUNNER="qemu-s390x -L /usr/s390x-linux-gnu"
     local run=(tools/scripts/select-tests cargo test --target s390x-unknown-linux-gnu -p kafka-codec --features "$(features crc-hardware | xargs)")
-    "${run[@]}" --lib -- --skip linear::
+    "${run[@]}" --lib -- --skip linear_time::
     "${run[@]}" --test codec -- bad_input:: record_captures::
 }
 

@@ -9,6 +9,7 @@ mod cloud;
 mod device;
 mod devices;
 mod flash;
+mod linux;
 mod live;
 mod network;
 mod peer;
@@ -28,6 +29,7 @@ Commands:
                          its power waits for over two minutes while it has some.
   random [OPTION]...     Runs random clients. Fails if their bytes mix, or if a well-behaved one comes to harm.
   upload [OPTION]...     Prints the rate at which a large request passes.
+  download [OPTION]...   Prints the rate at which a large fetched batch passes.
   live [OPTION]...       Runs in real time, for stock clients at 127.0.0.1 and the topics plant.up and plant.down. It reads
                          the commands `down`, `up` and `report`, and ends with its input. No connection survives `down`.
 To try other numbers of sockets or connections, let SITE_SETTINGS name a changed copy of firmware/gateway/tests/site.toml.
@@ -54,8 +56,11 @@ fn run(arguments: &[&str]) -> Option<ExitCode> {
             setup => setup.run(async move |site| _ = devices::run(site, setup.seconds).await),
         },
         ["random", ref options @ ..] => Setup::parse(options)?.run(random::require_no_harm),
-        ["upload", ref options @ ..] => Setup::parse(options)?.run(async |site| {
+        ["upload", ref options @ ..] => Setup::parse_for_rates(options)?.run(async |site| {
             println!("{} bytes a second", peer::upload_rate(site).await);
+        }),
+        ["download", ref options @ ..] => Setup::parse_for_rates(options)?.run(async |site| {
+            println!("{} bytes a second", peer::download_rate(site).await);
         }),
         ["live", ref options @ ..] => {
             Setup { is_live: true, ..Setup::parse(options)? }.run(live::run)

@@ -10,6 +10,7 @@ pub use interface::Interface;
 pub use link::Link;
 
 use crate::clock::now;
+use crate::linux::Tunnel;
 use crate::setup::Setup;
 use acks::DelayedAcks;
 use smoltcp::wire::{
@@ -29,6 +30,8 @@ pub struct Network {
     pub link: Link,
     /// The address of the cloud. If it is on the local subnet, the router responds to ARP for it.
     cloud: Ipv4Addr,
+    /// The way to Linux, if it takes the cloud's TCP.
+    tunnel: Option<Tunnel>,
     /// The frames that the switch delivers in the next millisecond, with their senders.
     sent: Vec<(u8, Vec<u8>)>,
     /// The nodes that have power.
@@ -57,6 +60,7 @@ impl Network {
         Self {
             link: Link::new(setup),
             cloud: setup.cloud_address(),
+            tunnel: setup.has_linux_tcp.then(Tunnel::from_standard_input),
             sent: Vec::new(),
             nodes: [(ROUTER, Node::default())].into(),
             acks: DelayedAcks::new(setup.ack_delay_ms),
@@ -80,7 +84,7 @@ impl Network {
 
     /// Returns the next time at which [`step`](Self::step) has work.
     pub fn next_step(&self) -> u64 {
-        if self.sent.is_empty() {
+        if self.sent.is_empty() && self.tunnel.is_none() {
             self.link.next_arrival().min(self.acks.next_due())
         } else {
             now()
@@ -108,7 +112,13 @@ impl Network {
             }
         }
         while let Some(packet) = self.link.arrival_at_cloud() {
-            self.push(CLOUD, packet);
+            match &mut self.tunnel {
+                Some(tunnel) if parse_tcp(&packet).is_some() => tunnel.send(&packet),
+                _ => self.push(CLOUD, packet),
+            }
+        }
+        while let Some(packet) = self.tunnel.as_mut().and_then(Tunnel::receive) {
+            self.link.send_down(packet);
         }
         while let Some(packet) = self.link.arrival_at_site() {
             let node = Ipv4Packet::new_unchecked(&packet).dst_addr().octets()[3];

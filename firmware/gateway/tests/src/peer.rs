@@ -135,3 +135,14 @@ pub async fn upload_rate(site: &'static Site) -> u64 {
     assert_eq!(offset_in(&peer.ask(&request).await.expect("the connection has ended")), Some(1));
     1_000 * request.len() as u64 / (now() - start)
 }
+
+/// Returns the bytes a second of a large fetched batch on an open connection.
+pub async fn download_rate(site: &'static Site) -> u64 {
+    let mut peer = Peer::new(site, site.port_of(UP, 0)).await;
+    peer.ask(&produce(UP, 0, 1, b"first")).await.expect("the connection has ended");
+    site.cluster.append(UP, 0, None, &vec![0; 300_000]);
+    let start = now();
+    let response = peer.ask(&fetch(UP, 0, 1, 0)).await.expect("the connection has ended");
+    assert!(response.len() > 300_000);
+    1_000 * response.len() as u64 / (now() - start)
+}

@@ -21,7 +21,9 @@ Options, with their defaults:
   seconds=300   The time for which these work       seed=0      The seed of the losses and the timing
   port=19000    It has to equal `first_port` in the settings
 A power cut lasts up to ten minutes, which the delays include, and cannot be combined with `commands`. `random` can fail with `nat` or
-`lan`, or if the sockets run out, since clients then lose their sockets. A faulty client can hold more than one.";
+`lan`, or if the sockets run out, since clients then lose their sockets. A faulty client can hold more than one.
+`upload` and `download` also take linux=1, with which they run in real time, and the brokers use Linux's TCP in place of smoltcp.
+That needs python3, ip, user namespaces and /dev/net/tun, and cannot be combined with `direct`.";
 
 /// The shape of a site. [`OPTIONS`] explains the fields.
 #[derive(Clone, Copy)]
@@ -51,6 +53,7 @@ pub struct Setup {
     pub seconds: u64,
     pub seed: u64,
     pub port: u16,
+    pub has_linux_tcp: bool,
     /// `true` if the cluster is on the gateway's subnet, so that the gateway has to find it by ARP.
     pub is_cluster_local: bool,
     /// `true` if the gateway's first DNS server is on its subnet. The other one is in the cloud.
@@ -86,6 +89,7 @@ impl Default for Setup {
             seconds: 300,
             seed: 0,
             port: 19_000,
+            has_linux_tcp: false,
             is_cluster_local: false,
             has_local_dns_server: false,
             is_live: false,
@@ -131,6 +135,14 @@ impl Setup {
         }
         // A device keeps no offset, so it would read its commands again after each boot.
         (setup.uptime_s == 0 || !setup.has_commands).then_some(setup)
+    }
+
+    /// Also accepts `linux=1`, which works only through the gateway.
+    pub fn parse_for_rates(options: &[&str]) -> Option<Self> {
+        let (linux, others): (Vec<_>, Vec<_>) = options.iter().partition(|it| **it == "linux=1");
+        let has_linux_tcp = !linux.is_empty();
+        let setup = Self { has_linux_tcp, is_live: has_linux_tcp, ..Self::parse(&others)? };
+        (!has_linux_tcp || !setup.is_direct).then_some(setup)
     }
 
     /// Returns the address of the brokers.

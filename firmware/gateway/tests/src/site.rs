@@ -64,6 +64,9 @@ impl Setup {
         });
         let cloud = site.boot::<512>(CLOUD, fastrand::u64(..));
         site.spawn(cloud::serve_dns(cloud, self.cloud_address()));
+        if self.has_linux_tcp {
+            crate::linux::listen(site);
+        }
         if !self.is_direct {
             site.start_gateway();
         }
