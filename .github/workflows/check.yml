@@ -17,6 +17,7 @@ jobs:
     container: ${{ needs.plan.outputs.container }}
     steps:
       - uses: actions/checkout@v7
+      - uses: Swatinem/rust-cache@v2
       - run: cargo test --locked
 
   check:
@@ -37,6 +38,12 @@ jobs:
         with:
           node-version: ${{ needs.plan.outputs.node }}
       - run: git config --global --add safe.directory "$PWD"
+      # This keeps only the dependencies, since GitHub has no room for whole builds of all parts. For the same reason, pull
+      # requests use the cache of main, and save none.
+      - uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ matrix.part }}
+          save-if: ${{ github.ref == 'refs/heads/main' }}
       - run: .ci/run ${{ matrix.part }}
 
   # The tests have to notice faults in the lines that a pull request changes.
@@ -49,6 +56,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
+      - uses: Swatinem/rust-cache@v2
       - run: tools/scripts/install "$CARGO_HOME" cargo-mutants
       - run: |
           git config --global --add safe.directory "$PWD"
