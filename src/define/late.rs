@@ -2,6 +2,42 @@
 //!
 //! A definition with late fields yields two structs. One has all fields, the schema and the code. It can grow, since no
 //! program can name it. The released struct is a view of it without the late fields.
+//!
+//! Take a message to which version 2 has added `zone`:
+//!
+//! ```text
+//! message! {
+//!     #[message(Data, versions = 0..=1, flexible = 1..)]
+//!     #[latest(versions = 0..=2, flexible = 1..)]
+//!     pub struct Broker<'a> {
+//!         pub host: &'a str = since(0),
+//!         late zone: &'a str = since(2),
+//!     }
+//! }
+//! ```
+//!
+//! In outline, the macro generates the following. `View` is the outer `Broker`, and `All` the inner one. Both have the same
+//! name, since the ids of fields derive from it.
+//!
+//! ```text
+//! pub struct Broker<'a> { pub host: &'a str, pub unknown_tagged_fields: TaggedFields<'a> }
+//!
+//! const _: () = {
+//!     // An ordinary structure, with its schema and its code. The block hides its name.
+//!     pub struct Broker<'a> { pub host: &'a str, pub zone: &'a str, pub unknown_tagged_fields: TaggedFields<'a> }
+//!
+//!     impl View {
+//!         pub const host = All::host;    // The handles for events and `compose!` include the late field.
+//!         pub const zone = All::zone;
+//!         pub fn all(&self) -> All       // Copies `host`, and reads `zone` from the kept bytes, if there are any.
+//!     }
+//!
+//!     impl FieldType for View {
+//!         fn read(..)            // Reads an `All`. If `zone` is set, keeps the struct's bytes in `unknown_tagged_fields`.
+//!         fn write_fields(..)    // Writes `self.all()`, so a decoded `zone` is not lost.
+//!     }
+//! };
+//! ```
 
 // `view` generates both structs, and this file has the functions that they call.
 
