@@ -93,11 +93,6 @@ mod consuming {}
 #[doc = include_str!("../docs/clients/device.md")]
 mod device {}
 
-/// Compiles the examples of the page about the codec's gateway.
-#[cfg(doctest)]
-#[doc = include_str!("../docs/proxies.md")]
-mod proxies {}
-
 /// Compiles the examples of the page about TLS and SASL.
 #[cfg(all(doctest, feature = "rustls", feature = "tls-rsa"))]
 #[doc = include_str!("../docs/clients/connecting.md")]

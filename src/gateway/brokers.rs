@@ -31,6 +31,9 @@ use heapless::{String, Vec};
 /// port `first_port + 1 + id % N`. If several brokers want one port, the lowest id gets it, and each of the others gets
 /// the next port that is vacant. A vacant port leads to any broker, which tells the client where to go. If its broker was
 /// unreachable while it was listed, the port first turns clients away for 30 seconds.
+///
+/// Until an admin client has refreshed its metadata, a request for one broker, such as DescribeLogDirs, can reach another one
+/// through a port that is vacant or has changed hands.
 #[derive(Debug)]
 pub struct Brokers<'a, const N: usize> {
     bootstrap: &'a str,

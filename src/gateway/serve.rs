@@ -38,6 +38,11 @@ impl<const N: usize> Gateway<'_, N> {
     /// [login](Site::login). It asks for the list of brokers at the start, and before each request whose response names
     /// brokers, so the gateway's APIs have to include Metadata.
     ///
+    /// In two cases, the client has to connect again:
+    /// - Its first request has gone to an address that then fails. aiokafka's `start()` leaves that retry to its caller.
+    /// - It logs in by itself, and its broker has to be looked up. After a reboot, the gateway first asks without that login,
+    ///   which a broker logs as a failed authentication.
+    ///
     /// Unless a peer fails, it delivers all requests that have passed, and their responses, also if the client has closed
     /// its sending side. A client that leaves before a broker has responded ends the search, unless it has sent more than
     /// ApiVersions.
@@ -50,6 +55,55 @@ impl<const N: usize> Gateway<'_, N> {
     ///
     /// A read from `client` must be safe to cancel, as those of embassy-net, tokio and rustls are. [`Upstream::connect`]
     /// says what the broker's transport needs. If the future is dropped, close both connections.
+    ///
+    /// # Without an executor
+    /// A main loop can poll the same future. Wrap each socket in `Polled`, and let [`Site::sleep`] and [`Upstream::connect`]
+    /// call `yield_now` until they are done. This needs `embassy-futures` 0.1, which has no executor, and `embedded-io` 0.7.
+    /// `read_ready` also has to return `true` once the peer has closed. Each future accepts a client on any of the ports,
+    /// serves it, and starts again, so the number of futures limits the connections.
+    ///
+    /// ```
+    /// use core::pin::Pin;
+    /// use core::task::{Context, Waker};
+    /// use embassy_futures::yield_now;
+    /// use embedded_io::{ErrorType, Read, ReadReady, Write, WriteReady};
+    ///
+    /// /// A socket of a driver without `async`, which sends without a flush.
+    /// pub struct Polled<S>(pub S);
+    ///
+    /// impl<S: ErrorType> ErrorType for Polled<S> {
+    ///     type Error = S::Error;
+    /// }
+    ///
+    /// impl<S: Read + ReadReady> embedded_io_async::Read for Polled<S> {
+    ///     async fn read(&mut self, buffer: &mut [u8]) -> Result<usize, S::Error> {
+    ///         while !self.0.read_ready()? {
+    ///             yield_now().await;
+    ///         }
+    ///         self.0.read(buffer)
+    ///     }
+    /// }
+    ///
+    /// impl<S: Write + WriteReady> embedded_io_async::Write for Polled<S> {
+    ///     async fn write(&mut self, bytes: &[u8]) -> Result<usize, S::Error> {
+    ///         while !self.0.write_ready()? {
+    ///             yield_now().await;
+    ///         }
+    ///         self.0.write(bytes)
+    ///     }
+    ///
+    ///     async fn flush(&mut self) -> Result<(), S::Error> {
+    ///         Ok(())
+    ///     }
+    /// }
+    ///
+    /// /// Call this in each round of the main loop. Each connection is an endless loop around `serve`, in `core::pin::pin!`.
+    /// pub fn poll_all(connections: &mut [Pin<&mut dyn Future<Output = ()>>]) {
+    ///     for connection in connections {
+    ///         _ = connection.as_mut().poll(&mut Context::from_waker(Waker::noop()));
+    ///     }
+    /// }
+    /// ```
     pub async fn serve<const B: usize>(
         &mut self,
         mut client: impl Read + Write,

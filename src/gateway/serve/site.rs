@@ -83,6 +83,9 @@ pub trait Site<const N: usize> {
     /// This is called once for each client to learn whether there is a login, and again for each login. Once half of a
     /// session has passed, the next request renews it. The broker needs Kafka 2.2 or later, and each request of the
     /// login has to fit into half of the gateway's buffer, together with the response before it.
+    ///
+    /// After a broker refuses a login, the gateway turns that broker's clients away for a backoff of 1 to 30 s, even if the
+    /// cause is already gone.
     #[doc(alias("SASL", "authentication"))]
     fn login(&self) -> Option<impl Mechanism> {
         None::<NoLogin>

@@ -1,27 +1,71 @@
-//! The programs of the gateway's guides. The one without an executor runs here, through reboots, and the firmware runs in QEMU.
+//! The programs of the gateway's guides. Those for tokio and for a main loop run here, through reboots, and the firmware runs
+//! in QEMU.
 
+#[expect(dead_code, unreachable_pub, reason = "the file is a copy of the guide's code")]
+mod computer;
 #[expect(unreachable_pub, reason = "the file is a copy of the guide's code")]
 mod polled;
 
 use super::{BOOTSTRAP, RECORDS, TOPIC, cluster, records};
+use crate::broker::PATIENCE;
 use embassy_futures::yield_now;
 use embedded_io::{ErrorKind, ErrorType, Read, ReadReady, Write, WriteReady};
+use kafka_codec::Connection;
+use kafka_codec::api::metadata::MetadataRequest;
 use kafka_codec::gateway::{Brokers, End, Gateway, Site, Upstream};
 use kafka_codec::session::sasl::{Mechanism, Scram, ScramKey, Sha256};
+use kafka_edge::host::Client;
+use kafka_edge::{Record, Start};
 use kafka_sim::{Cluster, Stream};
 use polled::Polled;
 use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::pin::pin;
 use std::time::Duration;
+use test_support::items::{HostItems, Item};
 
 #[test]
 fn the_guide_shows_these_programs() {
     let guide = include_str!("../../../../docs/proxies.md");
-    assert!(guide.contains(&format!("```rust\n{}```", include_str!("guide/polled.rs"))));
+    // The first line leads to the example's file, which a user copies.
+    let (_, program) = include_str!("guide/computer.rs").split_once('\n').unwrap();
+    assert!(guide.contains(&format!("```rust,ignore\n{program}```")));
+    let rustdoc = include_str!("../../../../src/gateway/serve.rs");
+    let rustdoc = rustdoc.replace("    /// ", "").replace("    ///", "");
+    assert!(rustdoc.contains(&format!("```\n{}```", include_str!("guide/polled.rs"))));
     let readme = include_str!("../../../../firmware/gateway/README.md");
     let excerpt = readme.split_once("```rust,ignore\n").unwrap().1.split_once("```").unwrap().0;
     assert!(include_str!("../../../../firmware/gateway/src/main.rs").contains(excerpt));
+}
+
+#[test]
+fn a_client_reaches_all_brokers_through_restarts_of_the_program_for_tokio() {
+    let (brokers, port) = (&*crate::start_cluster(3).leak(), crate::free_ports(9));
+    let address = format!("127.0.0.1:{port}");
+    let kafka = Client::new(&address);
+    let mut readings = kafka.subscribe(TOPIC, Start::Oldest).unwrap();
+    for boot in 0..2 {
+        // Dropping the runtime closes all sockets.
+        let runtime = tokio::runtime::Runtime::new().unwrap();
+        runtime.spawn(async move { computer::run(brokers, port).await.unwrap() });
+        let mut keys = BTreeSet::from_iter((0..20).map(|key| vec![boot, key]));
+        for key in &keys {
+            kafka.send(TOPIC, Record::keyed(key, b"20.5")).unwrap();
+        }
+        while !keys.is_empty() {
+            match readings.item_within(PATIENCE) {
+                Some(Item::Record(record)) => assert!(keys.remove(record.key.as_ref().unwrap())),
+                other => panic!("{other:?}"),
+            }
+        }
+
+        let (mut incoming, mut outgoing) = ([0; 2_000], [0; 200]);
+        let mut connection =
+            Connection::connect(&address, "me", &mut incoming, &mut outgoing).unwrap();
+        for broker in connection.call(&MetadataRequest::default()).unwrap().brokers {
+            assert_eq!(broker.port, i32::from(port) + 1 + broker.node_id % 8);
+        }
+    }
 }
 
 /// Firmware without an executor, which logs in with SCRAM.

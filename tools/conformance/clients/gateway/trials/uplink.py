@@ -24,6 +24,8 @@ from processes import PATIENCE, Client, Gateway, wait_until
 
 LEADER = 2
 LOGIN = {"security.protocol": "SASL_PLAINTEXT", "sasl.username": "alice", "sasl.password": "alice-secret"}
+# The manual's settings for a slow link.
+FOR_10_KB_A_SECOND = {"socket.send.buffer.bytes": 65_536, "batch.size": 50_000}
 
 
 class Sent(NamedTuple):
@@ -61,15 +63,15 @@ class Librdkafka:
         assert self._producer.flush(330) == 0 and not self._errors, f"{self._topic}: {self._errors[:3]}"
 
 
-def connected(address: str, topic: str) -> Librdkafka:
-    producer = Librdkafka(address, topic)
+def connected(address: str, topic: str, settings: dict[str, object] | None) -> Librdkafka:
+    producer = Librdkafka(address, topic, settings)
     producer.send(1)
     producer.flush()
     return producer
 
 
-def backlog(address: str, topic: str, size: int = 1_000) -> Sent:
-    producer, start = connected(address, topic), time.monotonic()
+def backlog(address: str, topic: str, size: int = 1_000, settings: dict[str, object] | None = None) -> Sent:
+    producer, start = connected(address, topic, settings), time.monotonic()
     producer.send(9_000, size)
     producer.flush()
     return Sent(producer.count, f"{9_000 * size / 1e3 / (time.monotonic() - start):,.0f} KB/s")
@@ -186,6 +188,7 @@ def main(work: str) -> None:
     with ExitStack() as stack:
         trial = Trial(stack, Path(work))
         trial.compare("slow", backlog, lambda: trial.shape(0.1, 80_000))
+        trial.compare("slower", partial(backlog, size=100, settings=FOR_10_KB_A_SECOND), lambda: trial.shape(0.1, 10_000))
         # The processor limits these, so they take turns.
         trial.compare("distant", partial(backlog, size=10_000), lambda: trial.shape(0.1), at_a_time=1)
         trial.compare("steady", steady, lambda: trial.shape(0.2))
