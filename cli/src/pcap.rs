@@ -25,11 +25,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// With `--as json`, that count goes to standard error, and each such message has a `fault`. Its `errors` are then
 /// incomplete.
 ///
-/// Reads VLANs and tunnels: VXLAN, Geneve, IP-in-IP, GRE, ERSPAN, MPLS, GTP-U, PPPoE and TZSP. If a tunnel exceeds the
-/// MTU, capture without a filter, since a filter by port keeps only the first fragment. A connection that is captured
-/// before and after NAT, as by `tcpdump -i any`, appears once, with the addresses of its first data. It is recognised by
-/// its TCP sequence numbers, so a proxy makes two connections. After a PROXY header, the client has the address in that
-/// header.
+/// Reads VLANs and tunnels: VXLAN, Geneve, IP-in-IP, GRE, ERSPAN, MPLS, GTP-U, PPPoE and TZSP. tcpdump's filter `port 9092`
+/// does not see into them, so capture the tunnel's port. If a tunnel exceeds the MTU, capture without a filter, since a
+/// filter by port keeps only the first fragment. A connection that is captured before and after NAT, as by `tcpdump -i any`,
+/// appears once, with the addresses of its first data. It is recognised by its TCP sequence numbers, so a proxy makes two
+/// connections. After a PROXY header, the client has the address in that header.
 ///
 /// To watch live traffic: tcpdump -U -w - port 9092 | kafka-codec pcap -
 #[derive(clap::Args, Debug)]

@@ -23,8 +23,11 @@ use std::time::Duration;
 
 /// A Kafka cluster in memory.
 ///
-/// Clients [`connect`](Self::connect) to its brokers. Time passes only while a client waits for a response, or
-/// with [`advance`](Self::advance), so the same calls always have the same results. A clone is the same cluster.
+/// Clients [`connect`](Self::connect) to its brokers. Time passes only while a client waits for a response, when a connect
+/// fails, or with [`advance`](Self::advance), so the same calls always have the same results. A clone is the same cluster.
+///
+/// A client that must not block uses [`try_connect`](Self::try_connect) and [`Stream::is_readable`], and advances the time to
+/// [`next_event`](Self::next_event) when it has nothing to do.
 #[derive(Clone, Debug)]
 pub struct Cluster(Rc<RefCell<Simulation>>);
 
