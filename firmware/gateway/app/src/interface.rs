@@ -18,9 +18,11 @@ use smoltcp::wire::{
     EthernetRepr, Ipv4Packet,
 };
 
-/// The length of the longest frame: the headers of Ethernet, IPv4 and TCP, and a quarter of a connection's window.
+/// The most bytes that a TCP segment carries.
 // smoltcp forbids fragments and does not discover a path's MTU, which can be as low as 1,280 on cellular links and in tunnels.
-const MAX_FRAME_LEN: usize = 14 + 20 + 20 + crate::uplink::WINDOW / 4;
+pub const MAX_SEGMENT_LEN: usize = 1_024;
+/// The length of the longest frame: the headers of Ethernet, IPv4 and TCP, and a segment.
+const MAX_FRAME_LEN: usize = 14 + 20 + 20 + MAX_SEGMENT_LEN;
 const _: () = assert!(MAX_FRAME_LEN <= 14 + 1_280);
 const ARP_FRAME_LEN: usize = 14 + 28;
 /// The time for a neighbour to reply. It ends just before the stack would ask again.

@@ -13,6 +13,7 @@ pub use records::Records;
 #[cfg(tls)]
 pub use tls::keep_time;
 
+use crate::interface::MAX_SEGMENT_LEN;
 use crate::{Shared, log};
 use core::cell::Cell;
 use core::pin::Pin;
@@ -24,7 +25,7 @@ use kafka_edge::{Cause, Connect};
 use tcp::Tcp;
 
 /// The size of each buffer of the socket. A connection moves at most this number of bytes in a round trip to the broker.
-pub const WINDOW: usize = 4_096;
+pub const WINDOW: usize = 4 * MAX_SEGMENT_LEN;
 
 /// Lets the gateway use a connector of `kafka-edge`, and logs why a broker cannot be reached.
 pub struct Uplink<'m> {
