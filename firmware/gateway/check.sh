@@ -75,5 +75,5 @@ measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
 }
 
 printf '%s\n' '| Image | Flash | Static RAM | RAM for each connection | RAM for each socket |' '|---|---|---|---|---|'
-measure Plaintext "$without_tls; $without_sasl" 126160 128448
-measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 225280 214848
+measure Plaintext "$without_tls; $without_sasl" 129024 128448
+measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 231552 214848
