@@ -17,6 +17,16 @@ use kafka_codec::{Message, patch};
 use std::path::Path;
 use std::{fs, io};
 
+/// The responses of the target `scan`, in its order.
+const SCANNED: [(&str, i16); 6] = [
+    ("ProduceResponse", 7),
+    ("FetchResponse", 6),
+    ("ListOffsetsResponse", 2),
+    ("MetadataResponse", 5),
+    ("SaslHandshakeResponse", 1),
+    ("SaslAuthenticateResponse", 1),
+];
+
 fn main() -> io::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let corpus = root.join("fuzz/corpus");
@@ -40,6 +50,17 @@ fn main() -> io::Result<()> {
         fs::create_dir_all(&dir)?;
         for (number, (message, version, bytes)) in seeds.iter().enumerate() {
             let input = [&[*message, *version], middle, bytes].concat();
+            fs::write(dir.join(format!("seed-{number}")), input)?;
+        }
+    }
+    let dir = corpus.join("scan");
+    fs::create_dir_all(&dir)?;
+    for (number, (message, version, bytes)) in seeds.iter().enumerate() {
+        let message = MESSAGES[usize::from(*message)];
+        let version = message.versions.iter().nth(usize::from(*version));
+        let is_scanned = |(name, scanned)| (name, Some(scanned)) == (message.name(), version);
+        if let Some(response) = SCANNED.into_iter().position(is_scanned) {
+            let input = [&[response as u8, 2, 0, 6][..], bytes].concat();
             fs::write(dir.join(format!("seed-{number}")), input)?;
         }
     }
