@@ -5,6 +5,7 @@ mod alloc_records;
 mod append;
 mod arbitrary;
 mod bad_input;
+mod calls;
 mod capture;
 mod codec_rooms;
 mod compressed_size;

@@ -4,7 +4,7 @@
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
 use kafka_codec::{ApiKey, BatchFault, Error, ErrorCode, ErrorKind, Message, SessionFault};
 
-const KINDS: [ErrorKind; 32] = [
+const KINDS: [ErrorKind; 33] = [
     ErrorKind::Truncated { need: 4, remaining: 1 },
     ErrorKind::LengthBeyondEnd { length: 4, remaining: 1 },
     ErrorKind::CountBeyondEnd { count: 4, remaining: 1 },
@@ -36,6 +36,7 @@ const KINDS: [ErrorKind; 32] = [
     ErrorKind::TooManyGaps { limit: 1 },
     ErrorKind::GapLength { length: 4, given: 1 },
     ErrorKind::CompressedBatch { size: 4 },
+    ErrorKind::Throttled { time_ms: 4 },
     ErrorKind::Session(SessionFault::NoVersion(ApiKey(400))),
 ];
 const BATCH_FAULTS: [BatchFault; 11] = [

@@ -1,15 +1,15 @@
-//! The part in which the two ways to stream records differ.
+//! The part in which the ways to stream records differ.
 
 use super::front::Front;
 use crate::error::Result;
 use crate::record::RecordEvent;
 
-/// The form in which the application gets its records: each as a whole, or in chunks.
+/// The form in which the application gets its records: each as a whole, in chunks, or their values in pages.
 ///
 /// A [`Selector`](super::selector::Selector) passes on only the records that are for the application.
 pub(super) trait Form {
-    /// `true` if the application gets the verdict on each checksum, which then has to be computed even without checks.
-    const SHOWS_VERDICT: bool;
+    /// The treatment of checksums if the reader does not check them.
+    const CRC: Crc;
 
     /// Returns the largest chunk that the next event may have, in bytes. It is never 0, and changes only when
     /// [`add`](Self::add) pauses.
@@ -34,4 +34,15 @@ pub(super) trait Form {
     fn end_message(&self, _checks_crc: bool) -> Result<()> {
         Ok(())
     }
+}
+
+/// The need of a [`Form`] for the checksums of batches.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Crc {
+    /// They are not computed.
+    Optional,
+    /// They are computed, since the application gets each verdict.
+    Shown,
+    /// A wrong one is still an error, since the application is told that a batch is intact.
+    Required,
 }

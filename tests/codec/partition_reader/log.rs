@@ -10,7 +10,7 @@ use proptest::sample::Index;
 
 /// Returns a batch with records at these offsets. Compaction may have removed records up to
 /// `last_offset`.
-pub(super) fn batch(
+pub(crate) fn batch(
     options: BatchOptions,
     offsets: &[i64],
     last_offset: i64,
@@ -35,15 +35,15 @@ pub(super) fn batch(
     packed[..len].to_vec()
 }
 
-pub(super) fn at(base_offset: i64) -> BatchOptions {
+pub(crate) fn at(base_offset: i64) -> BatchOptions {
     BatchOptions { base_offset, ..BatchOptions::default() }
 }
 
-pub(super) fn plain(offsets: &[i64], last_offset: i64) -> Vec<u8> {
+pub(crate) fn plain(offsets: &[i64], last_offset: i64) -> Vec<u8> {
     batch(at(offsets[0]), offsets, last_offset, Compression::None)
 }
 
-pub(super) fn marker(offset: i64, producer_id: i64, control: ControlType) -> Vec<u8> {
+pub(crate) fn marker(offset: i64, producer_id: i64, control: ControlType) -> Vec<u8> {
     let options = BatchOptions { producer_id, transactional: true, control: true, ..at(offset) };
     let mut buffer = [0xa5; 128];
     let mut builder = BatchBuilder::new(&mut buffer, options).unwrap();
@@ -54,7 +54,7 @@ pub(super) fn marker(offset: i64, producer_id: i64, control: ControlType) -> Vec
 }
 
 /// Returns messages of magic 0 or 1 at these offsets, in a wrapper if there is a codec.
-pub(super) fn legacy(magic: i8, offsets: &[i64], codec: Compression) -> Vec<u8> {
+pub(crate) fn legacy(magic: i8, offsets: &[i64], codec: Compression) -> Vec<u8> {
     let mut buffer = vec![0xa5; 4_096];
     let options = LegacyOptions { magic, ..LegacyOptions::default() };
     let mut builder = LegacyBuilder::new(&mut buffer, options).unwrap();
@@ -78,7 +78,7 @@ pub(super) fn legacy(magic: i8, offsets: &[i64], codec: Compression) -> Vec<u8> 
 
 /// A part of a log.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Part {
+pub(crate) enum Part {
     Batch(Compression),
     Legacy(i8, Compression),
     /// Starts a transaction of this producer, which is ended later.
@@ -86,10 +86,10 @@ pub(super) enum Part {
     End(i64, ControlType),
 }
 
-pub(super) const CODECS: &[Compression] =
+pub(crate) const CODECS: &[Compression] =
     &[Compression::None, Compression::Gzip, Compression::Snappy, Compression::Lz4];
 
-pub(super) fn part() -> impl Strategy<Value = Part> {
+pub(crate) fn part() -> impl Strategy<Value = Part> {
     let codec = || proptest::sample::select(CODECS);
     prop_oneof![
         3 => codec().prop_map(Part::Batch),
@@ -104,20 +104,20 @@ pub(super) fn part() -> impl Strategy<Value = Part> {
 
 /// The log of a broker.
 #[derive(Default)]
-pub(super) struct Log {
+pub(crate) struct Log {
     /// The offset after each batch, and its bytes.
-    pub(super) batches: Vec<(i64, Vec<u8>)>,
+    pub(crate) batches: Vec<(i64, Vec<u8>)>,
     /// The producer id, the first offset and the offset of the marker of each aborted transaction.
-    pub(super) aborted: Vec<(i64, i64, i64)>,
+    pub(crate) aborted: Vec<(i64, i64, i64)>,
     /// The offsets of the records that a consumer should get.
-    pub(super) expected: Vec<i64>,
-    pub(super) end: i64,
+    pub(crate) expected: Vec<i64>,
+    pub(crate) end: i64,
 }
 
 impl Log {
     /// Creates a log whose batches have four offsets each. Compaction has left the records for which
     /// `kept` has a bit.
-    pub(super) fn new(parts: &[(Part, u8)]) -> Self {
+    pub(crate) fn new(parts: &[(Part, u8)]) -> Self {
         let mut log = Self::default();
         let mut open: [Vec<i64>; 3] = Default::default();
         let mut first: [Option<i64>; 3] = [None; 3];
@@ -166,7 +166,7 @@ impl Log {
     }
 
     /// Returns all batches with some bytes changed, and right checksums.
-    pub(super) fn damaged(&self, changes: Vec<(Index, Index, u8)>) -> Vec<u8> {
+    pub(crate) fn damaged(&self, changes: Vec<(Index, Index, u8)>) -> Vec<u8> {
         let mut batches = self.batches.clone();
         for (index, at, byte) in changes {
             let (_, bytes) = index.get_mut(&mut batches);
@@ -181,7 +181,7 @@ impl Log {
     }
 
     /// Answers a request. The first batch is complete, and the rest is truncated at `max` bytes.
-    pub(super) fn fetch(
+    pub(crate) fn fetch(
         &self,
         offset: i64,
         max: usize,

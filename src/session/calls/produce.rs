@@ -1,0 +1,72 @@
+//! The requests of `produce` and `produce_large`.
+
+use super::OffsetReply;
+use crate::api::constants::Acks;
+use crate::api::produce::*;
+use crate::compose;
+use crate::error::Result;
+use crate::message::{Message, Records};
+use crate::pinned::{Nullable, Source, in_place};
+use crate::record::{BatchOptions, Record, ValueSum, encode_batch, large_batch};
+use crate::session::BufferedSession;
+use crate::session::in_flight::Slot;
+use crate::wire::{Place, VersionSet};
+
+// Redpanda and Event Hubs have no later version.
+pin!(PRODUCE, RESPONSE: 7 of ProduceRequest);
+
+/// The time for which the leader waits for the in-sync replicas.
+const TIMEOUT_MS: i32 = 10_000;
+
+impl OffsetReply {
+    pub(in crate::session) const PRODUCE: Self =
+        Self::new(PartitionProduceResponse::error_code, PartitionProduceResponse::base_offset);
+}
+
+impl<const N: usize> BufferedSession<'_, N> {
+    /// Adds a Produce request with one batch. Returns `false` instead if there is no record, since brokers refuse an empty batch.
+    // In an `async fn`, the iterator's type would keep `tokio::spawn` from accepting records that a closure maps.
+    pub(in crate::session) fn submit_produce<'r>(
+        &mut self,
+        topic: &str,
+        partition: i32,
+        records: impl IntoIterator<Item = Record<'r>>,
+    ) -> Result<bool> {
+        let mut records = records.into_iter().peekable();
+        if records.peek().is_none() {
+            return Ok(false);
+        }
+        let batch = in_place(|space| encode_batch(BatchOptions::default(), &mut records, space));
+        self.submit_call(PRODUCE, request(topic, partition, batch), RESPONSE).map(|()| true)
+    }
+
+    /// Adds a Produce request without the record's value. Returns the number of unsent bytes that precede the value. At least
+    /// the count of the record's headers follows it, so the value alone never completes the request.
+    pub(in crate::session) fn submit_produce_large(
+        &mut self,
+        topic: &str,
+        partition: i32,
+        record: Record<'_>,
+        value: ValueSum,
+    ) -> Result<usize> {
+        let (message, mut places) = (const { &ProduceRequest::LATEST }, [Place::default()]);
+        let header = self.header(message, PRODUCE.version())?;
+        let batch = large_batch(BatchOptions::default(), record, value);
+        let (request, space) = (request(topic, partition, batch), self.unsent.space());
+        let (written, _) = PRODUCE.write_request_with_gaps(&header, request, space, &mut places)?;
+        self.add_call(Slot::of(message, &header), written.len, RESPONSE)?;
+        let [gap] = places;
+        Ok(gap.at)
+    }
+}
+
+#[inline(always)]
+fn request<'a, V: VersionSet>(
+    topic: &'a str,
+    index: i32,
+    batch: impl Source<Records<'a>, V>,
+) -> impl Source<ProduceRequest<'a>, V> {
+    let partition = compose!(PartitionProduceData { index, records: Nullable(Some(batch)) });
+    let topic = compose!(TopicProduceData { name: topic, partition_data: [partition] });
+    compose!(ProduceRequest { acks: Acks::ALL, timeout_ms: TIMEOUT_MS, topic_data: [topic] })
+}

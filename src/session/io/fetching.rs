@@ -1,0 +1,153 @@
+//! The cursors of `fetch` and `download`, which read a Fetch response in the program's own loop.
+
+use super::Result;
+use crate::record::{Page, PageFeed, RecordFeed, StreamedRecord, TransactionSlot};
+use crate::session::calls::Fetch;
+use core::fmt;
+
+/// Defines both cursors of a type of connection. `[async]` and `[.await]` are empty for the type that blocks.
+macro_rules! cursors {
+    ($fetching:ident, $download:ident of $connection:ident over $io:ident, $async:tt, $await:tt) => {
+        cursor! {
+            #[doc = concat!("The records from [`fetch`](super::", stringify!($connection), "::fetch).")]
+            ///
+            /// The reader moves past a record only at the following [`next`](Self::next) or at [`finish`](Self::finish). So if
+            /// handling a record fails or is cancelled, the next fetch begins with that record.
+            ///
+            /// A batch that fits in the connection's incoming buffer is verified first, so a damaged one returns no record.
+            /// **The checksum of a larger batch is compared only after its records.** If it does not match, `next` fails, and the
+            /// reader moves back before that batch.
+            $fetching of $connection over $io, $async, $await, RecordFeed => StreamedRecord
+        }
+        cursor! {
+            #[doc = concat!("The pages from [`download`](super::", stringify!($connection), "::download).")]
+            ///
+            /// **A value counts only after [`Page::Verified`].** The reader moves past its batch only at the following
+            /// [`next`](Self::next) or at [`finish`](Self::finish). So if installing a value fails or is cancelled, the next
+            /// download repeats it.
+            ///
+            /// The reader stays borrowed until `finish`, so that a program cannot save an offset before the value by mistake:
+            ///
+            /// ```compile_fail,E0502
+            #[doc = concat!("# fn update<T: ", stringify!($io), "::Read + ", stringify!($io), "::Write>(")]
+            #[doc = concat!("#     kafka: &mut kafka_codec::", stringify!($connection), "<'_, T>,")]
+            /// # ) {
+            /// # let (mut reader, mut page) = (kafka_codec::record::PartitionReader::new(0), [0; 256]);
+            /// let pages = kafka.download("images", 0, &mut reader, &mut page);
+            /// let saved = reader.next_offset(); // This compiles only after `pages.finish()`.
+            /// # }
+            /// ```
+            $download of $connection over $io, $async, $await, PageFeed => Page
+        }
+    };
+}
+
+macro_rules! cursor {
+    (
+        $(#[$about:meta])*
+        $name:ident of $connection:ident over $io:ident, [$($async:ident)?], [$($await:tt)*], $feed:ident => $item:ident
+    ) => {
+        $(#[$about])*
+        ///
+        /// This can be dropped at any time. The connection's next call then waits for the rest of the response, and skips it, so on
+        /// a slow link it can be faster to connect again.
+        #[must_use = "nothing is sent until `next` is called"]
+        pub struct $name<'c, 'b, 'r, T, const N: usize = 4> {
+            pub(super) kafka: &'c mut super::$connection<'b, T, N>,
+            pub(super) fetch: Fetch<'r>,
+            pub(super) feed: $feed<'r>,
+        }
+
+        impl<'r, T: $io::Read + $io::Write, const N: usize> $name<'_, '_, 'r, T, N> {
+            /// Sets the time for which the broker waits if there is no record, in milliseconds. The default is 500.
+            pub const fn max_wait_ms(mut self, time_ms: i32) -> Self {
+                self.fetch.max_wait_ms = time_ms;
+                self
+            }
+
+            /// Keeps the response's aborted transactions in `table`, as
+            /// [`StreamedRecords::with_transactions`](crate::record::StreamedRecords::with_transactions) does. Without it, there
+            /// is room for 8. With too few slots, nothing is lost, but batches can be fetched many times.
+            pub fn with_transactions(mut self, table: &'r mut [TransactionSlot]) -> Self {
+                self.feed.set_transactions(table);
+                self
+            }
+
+            /// Decompresses batches with `unpacker`, which can also be used for the next responses.
+            #[cfg(any(feature = "gzip", feature = "lz4"))]
+            pub fn with_unpacker(mut self, unpacker: &'r mut crate::record::Unpacker<'_>) -> Self {
+                self.feed.set_unpacker(unpacker);
+                self
+            }
+
+            /// Waits for the next item, and returns `None` at the end of the response. The first call sends the request.
+            ///
+            /// If reading times out or is cancelled, call this again to continue. A new fetch would have to receive the batch from
+            /// its start, so with a timer that is shorter than a batch takes, it might never get further.
+            ///
+            /// # Errors
+            /// - [`ErrorKind::Throttled`](crate::ErrorKind::Throttled) if the previous response was throttled, or a quota has
+            ///   emptied this one. After the wait, another call sends the request again.
+            /// - The errors of the transport.
+            /// - The errors of [`StreamedRecords::next`](crate::record::StreamedRecords::next), which include the broker's error
+            ///   code. Each later call returns the same error, so fetch again with the same reader.
+            #[allow(clippy::should_implement_trait, reason = "the items of an iterator cannot borrow it")]
+            pub $($async)? fn next(&mut self) -> Result<Option<$item<'_>>, T::Error> {
+                self.feed.pass();
+                if self.fetch.is_unsent() {
+                    self.kafka.settle()$($await)*?;
+                    self.fetch.submit(&mut self.kafka.session, self.feed.next_offset())?;
+                    self.kafka.write_call()$($await)*?;
+                }
+                let has_item = self.kafka.read_call(|session| self.fetch.step(session, &mut self.feed))$($await)*?;
+                Ok(if has_item { Some(self.feed.take()?) } else { None })
+            }
+
+            /// Returns `true` if the reader has reached the end of the committed records, as the response states it.
+            ///
+            /// **That is also so at an open transaction,** even if records follow it. Call this after [`next`](Self::next) has
+            /// returned `None`, which only means that this response has ended.
+            pub fn is_at_end(&self) -> bool {
+                self.fetch.ends_before(self.feed.next_offset())
+            }
+
+            /// Counts the last item as handled, and frees the reader and the connection. It does no I/O.
+            ///
+            /// The reader moves past the last record, or past the batch if the last page was [`Page::Verified`]. After any
+            /// other page or an error, it stays where it is.
+            pub fn finish(mut self) {
+                self.feed.pass();
+            }
+
+            /// Moves the reader past the batch of the last item or, after an error in a batch, past that batch. It does no I/O.
+            ///
+            /// This loses the records of the batch. So use it for one that is damaged on the broker or cannot be decompressed, and
+            /// never after an error of the transport or [`BatchFault::Transactions`](crate::BatchFault::Transactions). The end
+            /// of a damaged batch is uncertain, so this may skip only a part of it, but at least one offset.
+            pub fn skip_batch(mut self) {
+                self.feed.skip_batch();
+            }
+        }
+
+        // Without this, the compiler would end the borrow of the reader at the last `next`. A program could then save an offset
+        // that is still before the last item.
+        impl<T, const N: usize> Drop for $name<'_, '_, '_, T, N> {
+            fn drop(&mut self) {}
+        }
+
+        impl<T, const N: usize> fmt::Debug for $name<'_, '_, '_, T, N> {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.debug_struct(stringify!($name))
+                    .field("topic", &self.fetch.topic)
+                    .field("partition", &self.fetch.partition)
+                    .field("next_offset", &self.feed.next_offset())
+                    .finish_non_exhaustive()
+            }
+        }
+    };
+}
+
+#[cfg(feature = "embedded-io")]
+cursors!(Fetching, Download of Connection over embedded_io, [], []);
+#[cfg(feature = "embedded-io-async")]
+cursors!(AsyncFetching, AsyncDownload of AsyncConnection over embedded_io_async, [async], [.await]);
