@@ -1,10 +1,10 @@
-//! Gives the image that logs the linker script of `defmt`, and derives its variant with negotiated versions. Extracts the
-//! functions of the guide, each as a module of its name.
+//! Gives the image that logs the linker script of `defmt`, and derives its variant with negotiated versions. Joins the
+//! functions that users have copied from an earlier guide, each as a module of its name.
 
 use std::{env, fs, io, path::Path};
 
 const EXAMPLE: &str = "../../../examples/firmware/topic_admin.rs";
-const GUIDE: &str = "../../../docs/codec.md";
+const COPIED: &str = "../../../tests/guide/copied";
 
 fn main() -> io::Result<()> {
     println!("cargo:rustc-link-arg-bin=firmware=-Tdefmt.x");
@@ -23,11 +23,10 @@ fn main() -> io::Result<()> {
 }
 
 fn guide() -> io::Result<String> {
-    println!("cargo:rerun-if-changed={GUIDE}");
-    let module = |block: &str| {
-        let code = block.strip_prefix("rust\n")?;
-        let (name, _) = code.split_once("pub fn ")?.1.split_once('<')?;
-        Some(format!("pub mod {name} {{\n{code}}}\n"))
+    println!("cargo:rerun-if-changed={COPIED}");
+    let module = |name| {
+        let code = fs::read_to_string(format!("{COPIED}/{name}.rs"))?;
+        Ok(format!("pub mod {name} {{\n{code}}}\n"))
     };
-    Ok(fs::read_to_string(GUIDE)?.split("```").filter_map(module).collect())
+    ["produce", "leader", "fetch", "upload", "download"].into_iter().map(module).collect()
 }

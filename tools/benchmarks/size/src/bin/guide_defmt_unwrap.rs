@@ -1,7 +1,8 @@
-//! The guide's first program with `defmt::unwrap!`.
+//! The call `produce` with `defmt::unwrap!`.
 #![no_std]
 #![no_main]
 
+mod calls;
 mod guide;
 
 use core::hint::black_box;
@@ -9,7 +10,7 @@ use core::hint::black_box;
 /// The entry point.
 #[unsafe(no_mangle)]
 pub extern "C" fn start() {
-    black_box(defmt::unwrap!(guide::produce()));
+    black_box(defmt::unwrap!(calls::produce()));
 }
 
 #[defmt::panic_handler]

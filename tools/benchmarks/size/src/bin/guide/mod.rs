@@ -1,4 +1,4 @@
-//! Calls the functions of docs/codec.md with a socket, arguments and errors that the compiler cannot predict.
+//! Calls the functions in tests/guide/copied with a socket, arguments and errors that the compiler cannot predict.
 #![allow(dead_code, reason = "each image uses a part")]
 
 use core::hint::black_box;

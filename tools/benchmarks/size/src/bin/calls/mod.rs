@@ -1,0 +1,79 @@
+//! Makes each call of a connection with a socket, arguments and errors that the compiler cannot predict. Each function does the
+//! job of one in `guide`.
+#![allow(dead_code, reason = "each image uses a part")]
+
+use crate::guide::{Result, Socket, connected, handle, program, topic};
+use core::hint::black_box;
+use kafka_codec::Connection;
+use kafka_codec::record::{Page, PartitionReader, Record, TransactionSlot, ValueSum};
+
+pub(crate) fn record() -> Record<'static> {
+    Record { timestamp: black_box(0), value: Some(size::input()), ..Record::default() }
+}
+
+pub(crate) fn produce() -> Result<i64> {
+    produce_after(|_| Ok(()))
+}
+
+pub(crate) fn produce_after(
+    login: impl FnOnce(&mut Connection<'_, Socket>) -> Result<()>,
+) -> Result<i64> {
+    let (mut incoming, mut outgoing) = ([0; 512], [0; 512]);
+    let mut kafka = Connection::new(Socket, "boiler-7", &mut incoming, &mut outgoing);
+    login(&mut kafka)?;
+    kafka.produce(topic(), 0, [record()])
+}
+
+/// Finds the leader, produces, and fetches.
+pub(crate) fn consume() {
+    connected(|kafka| {
+        black_box(kafka.find_leader(topic(), 0)?);
+        black_box(kafka.produce(topic(), 0, [record()])?);
+        let (mut buffer, mut aborted) = ([0; 256], [TransactionSlot::EMPTY; 128]);
+        let reader = &mut PartitionReader::new(0);
+        let mut records =
+            kafka.fetch(topic(), 0, black_box(reader), &mut buffer).with_transactions(&mut aborted);
+        while let Some(record) = records.next()? {
+            handle(record)?;
+        }
+        Ok(())
+    });
+}
+
+pub(crate) fn produce_large() {
+    let read = |position, chunk: &mut [u8]| -> Result<usize> {
+        handle((position, &mut *chunk))?;
+        Ok(if black_box(true) { chunk.len() } else { 0 })
+    };
+    connected(|kafka| {
+        let (mut chunk, mut sum) = ([0; 32], ValueSum::default());
+        while let len @ 1.. = read(sum.len as usize, &mut chunk)? {
+            sum.update(chunk.get(..len).unwrap_or(&chunk));
+        }
+        let record = Record { timestamp: black_box(0), ..Record::default() };
+        let (mut large, mut position) = (kafka.produce_large(topic(), 0, record, sum)?, 0);
+        while let len @ 1.. = read(position, &mut chunk)? {
+            large.write_all(chunk.get(..len).unwrap_or(&chunk))?;
+            position += len;
+        }
+        large.finish()
+    });
+}
+
+pub(crate) fn download() {
+    connected(|kafka| {
+        let (reader, mut page) = (&mut PartitionReader::new(0), [0; 256]);
+        let mut pages = kafka.download(topic(), 0, black_box(reader), &mut page);
+        while let Some(page) = pages.next()? {
+            match page {
+                Page::Bytes { at, bytes, .. } => program(at, bytes)?,
+                Page::Verified { len, .. } => {
+                    pages.finish();
+                    return Ok(Some(len));
+                }
+                _ => {}
+            }
+        }
+        Ok(None)
+    });
+}
