@@ -6,16 +6,16 @@
 use embassy_executor::{Executor, Spawner};
 use embedded_io_async::{ErrorType, Read, Write};
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
-use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
-use kafka_codec::pinned::{Nullable, in_place};
-use kafka_codec::record::{BatchOptions, Record, encode_batch};
-use kafka_codec::{AsyncConnection, ErrorCode, Uuid, compose};
+use kafka_codec::session::{Leader, io};
+use kafka_codec::{AsyncConnection, Pinned, Remedy, compose, pinned::Nullable, record::Record};
 use std::error::Error;
 use std::future::poll_fn;
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::TcpStream;
+use std::net::{TcpStream, ToSocketAddrs};
 use std::task::Poll;
 use std::time::{Duration, UNIX_EPOCH};
+
+const METADATA: Pinned<MetadataRequest<'_>, 5> = Pinned::NEWEST;
 
 /// An async TCP stream. It is polled in a busy loop, which is enough for an example.
 struct Stream(TcpStream);
@@ -60,89 +60,61 @@ impl Write for Stream {
 type Kafka<'b> = AsyncConnection<'b, Stream>;
 
 /// Connects to a broker. The buffers are free again when the connection is dropped.
-async fn connect<'b>(
-    broker: &str,
-    incoming: &'b mut [u8],
-    outgoing: &'b mut [u8],
-) -> Result<Kafka<'b>, Box<dyn Error>> {
-    let stream = TcpStream::connect(broker)?;
+fn connect(broker: impl ToSocketAddrs, buffers: &mut [[u8; 512]; 2]) -> std::io::Result<Kafka<'_>> {
+    let (stream, [incoming, outgoing]) = (TcpStream::connect(broker)?, buffers);
     stream.set_nonblocking(true)?;
-    let mut kafka = AsyncConnection::new(Stream(stream), "async_produce", incoming, outgoing);
-    kafka.negotiate().await?;
-    Ok(kafka)
+    Ok(AsyncConnection::new(Stream(stream), "async_produce", incoming, outgoing))
 }
 
 async fn produce(broker: &str, topic: &str, count: usize) -> Result<(), Box<dyn Error>> {
-    let (mut incoming, mut outgoing) = ([0; 4_096], [0; 1_024]);
-    let mut sent = 0;
+    let (mut buffers, mut sent) = ([[0; 512]; 2], 0);
     while sent < count {
-        let mut kafka = connect(broker, &mut incoming, &mut outgoing).await?;
-        let (leader, topic_id) = find_leader(&mut kafka, topic).await?;
-        drop(kafka);
-
-        let mut kafka = connect(&leader, &mut incoming, &mut outgoing).await?;
-        while sent < count
-            && let Some(offset) =
-                send(&mut kafka, topic, topic_id, &format!("async {sent}")).await?
-        {
-            println!("partition 0 offset {offset}");
-            sent += 1;
-        }
-    }
-    Ok(())
-}
-
-/// Returns the address of the leader of partition 0, and the id of the topic. The cluster creates the
-/// topic if it does not exist.
-async fn find_leader(kafka: &mut Kafka<'_>, topic: &str) -> Result<(String, Uuid), Box<dyn Error>> {
-    let topics = Nullable(Some([compose!(MetadataRequestTopic { name: Some(topic) })]));
-    let request = compose!(MetadataRequest { topics });
-    loop {
-        match kafka.call(&request).await?.leader(topic, 0) {
-            Ok(leader) => {
-                let address = format!("{}:{}", leader.broker.host, leader.broker.port);
-                return Ok((address, leader.topic_id));
+        let leader = find_leader(&mut connect(broker, &mut buffers)?, topic).await?;
+        let mut kafka = connect((leader.host.as_str(), leader.port), &mut buffers)?;
+        while sent < count {
+            // A device without a clock passes -1, and needs a topic with `message.timestamp.type=LogAppendTime`.
+            let timestamp = UNIX_EPOCH.elapsed()?.as_millis() as i64;
+            let value = format!("async {sent}");
+            let record = Record { timestamp, value: Some(value.as_bytes()), ..Default::default() };
+            match kafka.produce(topic, 0, [record]).await {
+                Ok(offset) => {
+                    println!("partition 0 offset {offset}");
+                    sent += 1;
+                }
+                // A record that is sent again can be stored twice. The example `write_records` shows how to prevent that.
+                Err(error) => {
+                    if wait(error)? == Remedy::Locate {
+                        break;
+                    }
+                }
             }
-            Err(error) => wait(error)?,
         }
     }
-}
-
-/// Sends a record, and returns its offset. Returns `None` if the caller has to find the leader again, and
-/// send the record to it.
-///
-/// A record that is sent again can end up in the log twice. The example `write_records` shows how to prevent
-/// that.
-async fn send(
-    kafka: &mut Kafka<'_>,
-    topic: &str,
-    topic_id: Uuid,
-    value: &str,
-) -> Result<Option<i64>, Box<dyn Error>> {
-    // A device without a clock passes -1, and needs a topic with `message.timestamp.type=LogAppendTime`.
-    let timestamp = UNIX_EPOCH.elapsed()?.as_millis() as i64;
-    let record = Record { timestamp, value: Some(value.as_bytes()), ..Default::default() };
-    let batch = in_place(|room| encode_batch(BatchOptions::default(), [record], room));
-    let partition = compose!(PartitionProduceData { index: 0, records: Nullable(Some(batch)) });
-    let topic = compose!(TopicProduceData { name: topic, topic_id, partition_data: [partition] });
-    let request = compose!(ProduceRequest { acks: -1, timeout_ms: 30_000, topic_data: [topic] });
-    match kafka.call(&request).await?.only() {
-        Ok(partition) => Ok(Some(partition.base_offset)),
-        Err(error) => {
-            wait(error)?;
-            Ok(None)
-        }
-    }
-}
-
-/// Waits before a retry. If a retry cannot help, returns the error. Firmware awaits a timer instead of
-/// blocking.
-fn wait(error: ErrorCode) -> Result<(), String> {
-    if !error.is_retriable() {
-        return Err(error.to_string());
-    }
-    std::thread::sleep(Duration::from_millis(100));
     Ok(())
+}
+
+/// Returns the leader of partition 0. The cluster creates the topic if it does not exist.
+async fn find_leader(kafka: &mut Kafka<'_>, topic: &str) -> io::Result<Leader, std::io::Error> {
+    // The call never creates a topic. It skips the response to this request.
+    let topics = Nullable(Some([compose!(MetadataRequestTopic { name: Some(topic) })]));
+    let request = compose!(MetadataRequest { topics, allow_auto_topic_creation: true });
+    kafka.send_pinned(METADATA, request).await?;
+    loop {
+        match kafka.find_leader(topic, 0).await {
+            Err(error) if kafka.is_open() => wait(error)?,
+            result => return result,
+        };
+    }
+}
+
+/// Waits before a retry, and returns the remedy. If a retry cannot help, returns the error. Firmware awaits a timer instead of
+/// blocking.
+fn wait<E>(error: io::Error<E>) -> io::Result<Remedy, E> {
+    let remedy @ (Remedy::Repeat | Remedy::Wait | Remedy::Locate) = error.remedy() else {
+        return Err(error);
+    };
+    std::thread::sleep(Duration::from_millis(error.throttle_time_ms().max(100).into()));
+    Ok(remedy)
 }
 
 #[embassy_executor::task]

@@ -2,7 +2,8 @@
 //!
 //!     cargo run --example read_records --all-features -- BROKER TOPIC [OFFSET [COUNT]]
 //!
-//! It starts at OFFSET, 0 unless given, and ends after COUNT records, 1 unless given.
+//! It starts at OFFSET, 0 unless given, and ends after COUNT records, 1 unless given. It receives whole responses, since the call
+//! `fetch` cannot decompress Snappy and Zstandard.
 
 mod leader;
 
@@ -34,7 +35,7 @@ fn consume(
     reader: &mut PartitionReader,
     count: usize,
 ) -> Result<usize, Box<dyn Error>> {
-    let (leader, topic_id) = leader::find(broker, topic, leader::IfMissing::Fail)?;
+    let leader = leader::find(broker, topic, leader::IfMissing::Fail)?;
     // The first batch of a response can be as large as the topic allows, by default a little over 1 MiB.
     let (mut incoming, mut outgoing) = (vec![0; 2 << 20], [0; 1_024]);
     let mut kafka = Connection::connect(leader, "read_records", &mut incoming, &mut outgoing)?;
@@ -47,7 +48,7 @@ fn consume(
             min_bytes: 1,
             max_bytes: 1 << 19,
             isolation_level: IsolationLevel::READ_COMMITTED,
-            topics: [compose!(FetchTopic { topic, topic_id, partitions })],
+            topics: [compose!(FetchTopic { topic, partitions })],
         });
         let response = kafka.call(&request)?;
         let partition = match response.only() {

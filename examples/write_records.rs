@@ -3,6 +3,8 @@
 //!
 //!     cargo run --example write_records --all-features -- BROKER TOPIC [ACKS [CODEC]]
 //!
+//! The call `produce` has neither idempotence nor compression, so this program composes the request.
+//!
 //! ACKS tells when the broker answers: -1, the default, when all in-sync replicas have the batch, 1 when
 //! the leader has it, and 0 never. With -1, the producer is idempotent: a batch that is sent again is not
 //! stored twice. For that it asks the broker for a producer id (InitProducerId). CODEC is none, gzip, snappy, lz4 or zstd.
@@ -38,16 +40,13 @@ fn main() -> Result<(), Box<dyn Error>> {
     let (mut incoming, mut outgoing) = ([0; 16_384], [0; 32_768]);
     let mut batch = batches.next()?;
     while batch.is_some() {
-        let (leader, topic_id) = leader::find(broker, topic, leader::IfMissing::Create)?;
+        let leader = leader::find(broker, topic, leader::IfMissing::Create)?;
         let mut kafka = Connection::connect(leader, "write_records", &mut incoming, &mut outgoing)?;
         while let Some(records) = &batch {
             let partition =
                 compose!(PartitionProduceData { index: 0, records: Some(Records(records)) });
-            let data = compose!(TopicProduceData {
-                name: topic.as_str(),
-                topic_id,
-                partition_data: [partition]
-            });
+            let data =
+                compose!(TopicProduceData { name: topic.as_str(), partition_data: [partition] });
             let request = compose!(ProduceRequest { acks, timeout_ms: 30_000, topic_data: [data] });
             if acks == 0 {
                 kafka.send(&request)?;

@@ -1,7 +1,8 @@
-//! Finds the leader of a partition, for the examples. Only the leader accepts records for the partition.
+//! Waits for the leader of a partition, for the examples. Only the leader accepts records for the partition.
 
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
-use kafka_codec::{Connection, ErrorCode, Uuid, compose, pinned::Nullable};
+use kafka_codec::{Connection, ErrorCode, ErrorKind, Remedy, SessionFault, compose};
+use kafka_codec::{pinned::Nullable, session::io};
 use std::error::Error;
 use std::thread::sleep;
 use std::time::Duration;
@@ -12,6 +13,8 @@ pub(crate) const TRIES: usize = 100;
 pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 /// The maximum number of requests for a topic that the broker does not know. One that was just created soon appears.
 const TRIES_IF_UNKNOWN: usize = 10;
+const UNKNOWN_TOPIC: ErrorKind =
+    ErrorKind::Session(SessionFault::Refused(ErrorCode::UnknownTopicOrPartition));
 
 /// The treatment of a topic that does not exist.
 #[derive(PartialEq)]
@@ -22,33 +25,37 @@ pub(crate) enum IfMissing {
     Fail,
 }
 
-/// Returns the address of the leader of partition 0, and the id of the topic. Any broker knows them.
+/// Returns the host and the port of the leader of partition 0. Any broker knows them.
 pub(crate) fn find(
     broker: &str,
     topic: &str,
     if_missing: IfMissing,
-) -> Result<(String, Uuid), Box<dyn Error>> {
-    // The response lists all partitions of the topic. This is enough for over 10,000.
-    let (mut incoming, mut outgoing) = (vec![0; 1 << 20], [0; 1_024]);
+) -> Result<(String, u16), Box<dyn Error>> {
+    let (mut incoming, mut outgoing) = ([0; 1_024], [0; 1_024]);
     let mut kafka = Connection::connect(broker, "examples", &mut incoming, &mut outgoing)?;
-    let topics = Nullable(Some([compose!(MetadataRequestTopic { name: Some(topic) })]));
     let may_create = if_missing == IfMissing::Create;
-    let request = compose!(MetadataRequest { topics, allow_auto_topic_creation: may_create });
+    if may_create {
+        // `find_leader` never creates a topic. It skips the response to this request.
+        let topics = Nullable(Some([compose!(MetadataRequestTopic { name: Some(topic) })]));
+        kafka.send(&compose!(MetadataRequest { topics, allow_auto_topic_creation: true }))?;
+    }
     let mut tries = 0;
     loop {
         tries += 1;
-        match kafka.call(&request)?.leader(topic, 0) {
-            Ok(leader) => {
-                let address = format!("{}:{}", leader.broker.host, leader.broker.port);
-                return Ok((address, leader.topic_id));
-            }
-            Err(error @ ErrorCode::UnknownTopicOrPartition)
-                if !may_create && tries >= TRIES_IF_UNKNOWN =>
-            {
-                return Err(format!("{topic}: {error}").into());
-            }
-            Err(error) if error.is_retriable() && tries < TRIES => sleep(PAUSE),
-            Err(error) => return Err(format!("{topic}: {error}").into()),
+        let error = match kafka.find_leader(topic, 0) {
+            Ok(leader) => return Ok((leader.host.as_str().into(), leader.port)),
+            Err(error) => error,
+        };
+        let is_unknown = matches!(error, io::Error::Kafka(error) if error.kind == UNKNOWN_TOPIC);
+        let limit = if is_unknown && !may_create { TRIES_IF_UNKNOWN } else { TRIES };
+        if tries >= limit || !kafka.is_open() || error.remedy() == Remedy::GiveUp {
+            return Err(format!("{topic}: {error}").into());
         }
+        wait(&error);
     }
+}
+
+/// Waits before the retry after an error, for at least the time that a quota demands.
+pub(crate) fn wait<E>(error: &io::Error<E>) {
+    sleep(PAUSE.max(Duration::from_millis(error.throttle_time_ms().into())));
 }
