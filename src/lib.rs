@@ -59,6 +59,7 @@
 //!
 //! | Job | Use |
 //! |---|---|
+//! | Write or read records, also values that are larger than memory | `produce`, `fetch` and the other calls of a `Connection` or an `AsyncConnection` |
 //! | Talk to a broker | `Connection`, with the feature `std` or `embedded-io`; [`session`] does the same without I/O |
 //! | Read and write without choosing a buffer | `call_owned`, `OwnedMessage` and `encode_to_vec`, with the feature `std` |
 //! | Link only the versions that are known at compile time | [`Pinned`]; `Connection::send_pinned` |
@@ -66,8 +67,8 @@
 //! | Pass frames of any size between clients and brokers, in a few KB of RAM | [`gateway`] |
 //! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to overwrite values of fixed size in place |
 //! | Read and write records, compressed or not | [`record`] |
-//! | Read the records of a topic with 1 KB of buffers | [`PartitionReader::stream`](record::PartitionReader::stream) |
-//! | Read a record that is larger than memory | [`PartitionReader::chunks`](record::PartitionReader::chunks) |
+//! | Read records from the events of a Fetch response | [`PartitionReader::stream`](record::PartitionReader::stream) |
+//! | Read such records in chunks | [`PartitionReader::chunks`](record::PartitionReader::chunks) |
 //! | Watch or change the traffic of other programs | [`exchange`] |
 //! | Respond to requests, as brokers do | [`frame::decode_request_with`], then [`respond`](frame::Frame::respond) |
 //! | Read and write frames: the size, the header and the message | [`frame`] |
@@ -140,6 +141,8 @@ mod guides {
     mod readme {}
     #[doc = include_str!("../docs/codec.md")]
     mod codec {}
+    #[doc = include_str!("../docs/messages.md")]
+    mod messages {}
     #[doc = include_str!("../docs/servers.md")]
     mod servers {}
 }

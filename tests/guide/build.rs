@@ -1,25 +1,34 @@
-//! Extracts the guide's public functions, each as a module of its name, and the size of the buffers for a login. The modules
-//! whose names begin with `async_` have the async forms.
+//! Joins the tutorial's programs in `tutorial.rs`, and the functions that users have copied from an earlier guide in `guide.rs`.
+//! Each is a module with the name of its first function. The modules whose names begin with `async_` have the async forms.
 
 use std::{env, fs, io, path::Path};
 
-const GUIDE: &str = "../../docs/codec.md";
+const TUTORIAL: &str = "../../docs/codec.md";
+const COPIED: &str = "copied";
 
 fn main() -> io::Result<()> {
-    println!("cargo:rerun-if-changed={GUIDE}");
-    let guide = fs::read_to_string(GUIDE)?;
-    let len = word_after(&guide, "give each buffer at least ").expect("the guide names the size");
-    let mut code = format!("pub const LOGIN_BUFFER_LEN: usize = {len};\n");
-    for block in guide.split("```").filter_map(|block| block.strip_prefix("rust\n")) {
-        if let Some(name) = word_after(block, "pub fn ") {
-            code += &format!("pub mod {name} {{\n{block}}}\n");
-            code += &format!("pub mod async_{name} {{\n{}}}\n", asynchronous(block));
-        }
+    println!("cargo:rerun-if-changed={TUTORIAL}");
+    println!("cargo:rerun-if-changed={COPIED}");
+    let directory = env::var_os("OUT_DIR").expect("Cargo sets it");
+    let page = fs::read_to_string(TUTORIAL)?;
+    let mut tutorial = String::new();
+    for block in page.split("```").filter_map(|block| block.strip_prefix("rust\n")) {
+        let name = word_after(block, "pub async fn ").expect("each program has a function");
+        tutorial += &format!("pub mod {name} {{\n{block}}}\n");
     }
-    fs::write(Path::new(&env::var_os("OUT_DIR").expect("Cargo sets it")).join("guide.rs"), code)
+    fs::write(Path::new(&directory).join("tutorial.rs"), tutorial)?;
+
+    let len = word_after(&page, "give each buffer at least ").expect("the tutorial names the size");
+    let mut guide = format!("pub const LOGIN_BUFFER_LEN: usize = {len};\n");
+    for name in ["produce", "leader", "fetch", "find_offset", "upload", "download"] {
+        let code = fs::read_to_string(format!("{COPIED}/{name}.rs"))?;
+        guide += &format!("pub mod {name} {{\n{code}}}\n");
+        guide += &format!("pub mod async_{name} {{\n{}}}\n", asynchronous(&code));
+    }
+    fs::write(Path::new(&directory).join("guide.rs"), guide)
 }
 
-/// Changes a function as the guide's section on async firmware says.
+/// Changes a function as that guide's section on async firmware said.
 fn asynchronous(block: &str) -> String {
     const WAITING: [&str; 9] = [
         ".send_pinned(",

@@ -4,7 +4,9 @@ use super::{TOPIC, produce};
 use crate::broker::{Broker, PATIENCE, wait_until};
 use crate::start_cluster;
 use kafka_codec::api::metadata::MetadataRequest;
-use kafka_codec::{Connection, ErrorCode};
+use kafka_codec::record::{self, Page, PartitionReader, StreamedRecord, ValueSum};
+use kafka_codec::session::io::StdStream;
+use kafka_codec::{Connection, ErrorCode, Remedy};
 use kafka_edge::host::Client;
 use kafka_edge::{Record, Start};
 use kafka_sim::{Mechanism, Settings};
@@ -78,6 +80,45 @@ impl Drop for Gateway {
     fn drop(&mut self) {
         _ = self.process.kill();
         _ = self.process.wait();
+    }
+}
+
+#[test]
+fn the_calls_of_a_connection_pass_through_a_small_buffer_and_a_filter() {
+    let cluster = start_cluster(3);
+    Client::new(&cluster).send("plant.images", Record::new(b"")).unwrap();
+    let gateway = Gateway::start(&cluster, &["--topics", "plant.", "--buffer", "4096"]);
+    let (topic, image) = ("plant.images", Vec::from_iter((0..300_000).map(|at| (at % 251) as u8)));
+    let [incoming, outgoing, buffer] = &mut [[0; 256]; 3];
+    let mut kafka = Connection::new(StdStream::new(gateway.connect()), "me", incoming, outgoing);
+    let refused = kafka.find_leader("secret", 0).unwrap_err();
+    assert_eq!(refused.remedy(), Remedy::GiveUp, "{refused}");
+
+    for partition in 0..3 {
+        let leader = kafka.find_leader(topic, partition).unwrap();
+        assert_eq!(*leader.host, gateway.host);
+        kafka.restart(StdStream::new(TcpStream::connect((&*leader.host, leader.port)).unwrap()));
+        let record = record::Record { value: Some(b"21.5"), ..Default::default() };
+        let first = kafka.produce(topic, partition, [record]).unwrap();
+        let mut sum = ValueSum::default();
+        sum.update(&image);
+        let mut large = kafka.produce_large(topic, partition, record, sum).unwrap();
+        large.write_all(&image).unwrap();
+        assert_eq!(large.finish().unwrap(), first + 1);
+        assert_eq!(kafka.find_offset(topic, partition, i64::MAX).unwrap(), first + 2);
+
+        let (reader, mut copy) = (&mut PartitionReader::new(first), Vec::<u8>::new());
+        let mut records = kafka.fetch(topic, partition, reader, buffer);
+        let expected = StreamedRecord::Whole(record::Record { offset: first, ..record });
+        assert_eq!(records.next().unwrap(), Some(expected));
+        records.finish();
+        let mut pages = kafka.download(topic, partition, reader, buffer);
+        while let Some(page) = pages.next().unwrap() {
+            if let Page::Bytes { bytes, .. } = page {
+                copy.extend(bytes);
+            }
+        }
+        assert!(pages.is_at_end() && copy == image);
     }
 }
 

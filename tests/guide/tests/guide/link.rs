@@ -2,11 +2,10 @@
 
 use embassy_futures::yield_now;
 use embedded_io::ErrorKind;
-use kafka_codec::api::{
-    constants::IsolationLevel, fetch::*, metadata::*, produce::ProduceResponse,
-};
+use kafka_codec::api::constants::{IsolationLevel, ListOffsetsTimestamp};
+use kafka_codec::api::{fetch::*, list_offsets::*, metadata::*, produce::ProduceResponse};
 use kafka_codec::record::{BatchOptions, Record, encode_batch};
-use kafka_codec::{ApiKey, AsyncConnection, Connection, Records, compose, frame};
+use kafka_codec::{ApiKey, AsyncConnection, Connection, ErrorCode, Records, compose, frame};
 use std::collections::VecDeque;
 use std::task::{Context, Poll, Waker};
 
@@ -16,6 +15,8 @@ pub(crate) struct Link {
     pub(crate) batches: Vec<(i64, Vec<u8>)>,
     aborted: Vec<AbortedTransaction<'static>>,
     responses: VecDeque<u8>,
+    /// The first offset that retention has left.
+    pub(crate) start: i64,
     /// The number of bytes that can be read before this error.
     pub(crate) fault: Option<(usize, ErrorKind)>,
 }
@@ -72,10 +73,22 @@ impl Link {
                 }
                 let (records, aborted_transactions) =
                     (Some(Records(&bytes)), Some(self.aborted[..].into()));
-                let partitions =
+                let mut partitions =
                     [PartitionData { records, aborted_transactions, ..Default::default() }];
+                if !(self.start..=self.end()).contains(&wanted.fetch_offset) {
+                    partitions[0].error_code = ErrorCode::OffsetOutOfRange.code();
+                }
                 let responses = [compose!(FetchableTopicResponse { partitions })];
                 request.respond(&compose!(FetchResponse { responses }), out)?
+            }
+            ApiKey::LIST_OFFSETS => {
+                let list: ListOffsetsRequest<'_> = request.decode()?;
+                let time = list.topics.get(0).unwrap().partitions.get(0).unwrap().timestamp;
+                let offset =
+                    if time == ListOffsetsTimestamp::LATEST { self.end() } else { self.start };
+                let partitions = [compose!(ListOffsetsPartitionResponse { offset })];
+                let topics = [compose!(ListOffsetsTopicResponse { partitions })];
+                request.respond(&compose!(ListOffsetsResponse { topics }), out)?
             }
             ApiKey::METADATA => {
                 assert!(!request.decode::<MetadataRequest<'_>>()?.allow_auto_topic_creation);

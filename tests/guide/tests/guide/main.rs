@@ -1,11 +1,19 @@
-//! The tests of the guide's functions and of the examples that need no real broker.
+//! The tests of the tutorial, of the functions that users have copied, and of the examples. They need no real broker.
 
+mod device;
 mod link;
 mod retries;
 mod services;
+mod simulated;
+mod steps;
 mod update;
 
 #[allow(dead_code, unreachable_pub, reason = "the guide's code is written for a library")]
 mod guide {
     include!(concat!(env!("OUT_DIR"), "/guide.rs"));
+}
+
+#[allow(unreachable_pub, reason = "the tutorial's code is written for a library")]
+mod tutorial {
+    include!(concat!(env!("OUT_DIR"), "/tutorial.rs"));
 }

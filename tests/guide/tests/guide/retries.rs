@@ -1,4 +1,4 @@
-//! After any failure or cancellation, calling a function of the guide again loses nothing, and makes progress.
+//! After any failure or cancellation, calling a copied function again loses nothing, and makes progress.
 
 use crate::guide::{async_download, async_fetch, async_leader};
 use crate::guide::{download::download, fetch::fetch, leader::leader, produce::produce};

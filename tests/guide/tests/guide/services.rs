@@ -1,4 +1,4 @@
-//! The guide's functions and the codec's examples work on the simulated Kafka 4.4, and on each imitated service.
+//! The calls, the copied functions and the codec's examples work on the simulated Kafka 4.4, and on each imitated service.
 
 #[path = "../../../../edge/tests/host/broker.rs"]
 #[allow(dead_code, reason = "the client's tests use the rest")]
@@ -36,10 +36,10 @@ fn start(service: fn(&Cluster), users: Vec<(String, String)>) -> Broker {
 }
 
 /// Runs a program for a limited time, and returns what it prints.
-fn run(program: &Path, broker: &Broker, arguments: &[&str], input: Stdio) -> String {
+fn run(program: &Path, arguments: &[&str], input: Stdio) -> String {
     assert!(program.exists(), "run `cargo build --examples --all-features`");
     let mut command = Command::new("timeout");
-    command.arg("60").arg(program).arg(&broker.address).args(arguments).stdin(input);
+    command.arg("60").arg(program).args(arguments).stdin(input);
     let output = command.output().unwrap();
     assert!(output.status.success(), "{command:?}: {output:?}");
     String::from_utf8(output.stdout).unwrap()
@@ -50,17 +50,23 @@ fn has_timestamps(cluster: &Cluster) -> bool {
 }
 
 #[test]
-fn the_guide_works_on_each_service_with_each_mechanism() {
+fn the_calls_and_the_copied_functions_work_on_each_service_with_each_mechanism() {
     // A connection string of Event Hubs is about this long.
     let (user, password) = ("$ConnectionString", &"s".repeat(220));
-    for service in SERVICES {
+    for (service, way) in
+        SERVICES.into_iter().flat_map(|service| [(service, "calls"), (service, "copied")])
+    {
         for mechanism in ["", "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"] {
             let (users, arguments) = match mechanism {
                 "" => (vec![], vec!["t"]),
                 _ => (vec![(user.into(), password.into())], vec!["t", mechanism, user, password]),
             };
             let broker = start(service, users);
-            let printed = run(GUIDE.as_ref(), &broker, &arguments, Stdio::null());
+            let printed = run(
+                GUIDE.as_ref(),
+                &[&[way, &broker.address], &arguments[..]].concat(),
+                Stdio::null(),
+            );
             assert!(broker.cluster(has_timestamps));
             assert_eq!(printed, "reading\npicture\n".repeat(2));
         }
@@ -76,7 +82,11 @@ fn the_examples_work_on_each_service() {
         let broker = start(service, vec![]);
         let example = |name, arguments: &[&str]| {
             let program = Path::new(GUIDE).with_file_name("examples").join(name);
-            run(&program, &broker, arguments, File::open(&file).unwrap().into())
+            run(
+                &program,
+                &[&[&*broker.address], arguments].concat(),
+                File::open(&file).unwrap().into(),
+            )
         };
         example("write_records", &["t"]);
         example("upload", &["t", &file]);

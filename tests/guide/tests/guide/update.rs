@@ -1,4 +1,4 @@
-//! The example `firmware_update` marks only whole, committed images for the next boot.
+//! The example `firmware_update` marks only whole, committed images with a valid signature for the next boot.
 
 #[path = "../../../../examples/firmware_update/update.rs"]
 mod example;
@@ -6,18 +6,21 @@ mod example;
 mod flash;
 
 use crate::link::{Link, within};
+use ed25519_dalek::{Signer, SigningKey, VerifyingKey};
 use embassy_boot::{FirmwareState, FirmwareUpdaterConfig, FirmwareUpdaterError, State};
 use embassy_futures::block_on;
 use embedded_io::ErrorKind;
-use example::{Error, update};
+use example::{Error, Outcome, Reason, Target, update};
 use flash::Flash;
-use kafka_codec::{AsyncConnection, record::PartitionReader, session::io};
+use kafka_codec::record::{Compression, PartitionReader, RecordBatch};
+use kafka_codec::{AsyncConnection, session::io};
+use sha2::{Digest, Sha512};
+use std::{fs, process::Command};
 
 struct Device {
     kafka: AsyncConnection<'static, Link>,
     reader: PartitionReader,
-    flash: FirmwareUpdaterConfig<Flash, Flash>,
-    max_len: usize,
+    target: Target<Flash, Flash>,
 }
 
 impl Device {
@@ -27,25 +30,25 @@ impl Device {
         Self {
             kafka: link.clone().connect_async(),
             reader: PartitionReader::new(0),
-            flash,
-            max_len,
+            target: Target { flash, max_len, key: None },
         }
     }
 
-    async fn update(&mut self) -> Result<bool, Error<ErrorKind>> {
-        update(&mut self.kafka, "t", &mut self.reader, &mut self.flash, self.max_len).await
+    async fn update(&mut self) -> Result<Outcome, Error<ErrorKind>> {
+        update(&mut self.kafka, "t", &mut self.reader, &mut self.target).await
     }
 
     fn is_marked(&mut self) -> bool {
-        let state = block_on(FirmwareState::new(&mut self.flash.state, &mut [0; 8]).get_state());
+        let state =
+            block_on(FirmwareState::new(&mut self.target.flash.state, &mut [0; 8]).get_state());
         state.unwrap() == State::Swap
     }
 
     #[track_caller]
     fn installs(&mut self, image: &[u8]) {
         assert!(!self.is_marked());
-        assert!(block_on(self.update()).unwrap());
-        assert!(self.is_marked() && self.flash.dfu.bytes.starts_with(image));
+        assert_eq!(block_on(self.update()).unwrap(), Outcome::Marked);
+        assert!(self.is_marked() && self.target.flash.dfu.bytes.starts_with(image));
     }
 }
 
@@ -78,6 +81,9 @@ fn the_image_comes_again_after_a_cancellation_at_any_await() {
     let cancelled = (1..).take_while(|polls| {
         let mut device = Device::new(&link, 8_192);
         let is_cancelled = within(*polls, device.update()).transpose().unwrap().is_none();
+        if !device.kafka.is_open() {
+            device.kafka.restart(link.clone());
+        }
         if is_cancelled {
             device.installs(&image);
         }
@@ -102,10 +108,15 @@ fn a_damaged_image_is_never_marked() {
 #[test]
 fn an_aborted_empty_or_oversized_image_is_never_marked() {
     let link = Link::default().aborted(&[&image(100)]).committed(&[b""]);
-    let mut device = Device::new(&link.committed(&[&image(4_097), &image(4_096)]), 4_096);
-    assert_eq!([(); 2].map(|()| block_on(device.update()).unwrap()), [false; 2]);
-    assert!(matches!(block_on(device.update()), Err(Error::TooLarge(2))));
-    device.reader.seek(3);
+    let mut device = Device::new(
+        &link.committed(&[&image(4_097)]).committed(&[&image(4_097), &image(4_096)]),
+        4_096,
+    );
+    assert_eq!(
+        [(); 2].map(|()| block_on(device.update()).unwrap()),
+        [Outcome::Nothing, Outcome::Nothing]
+    );
+    assert_eq!(block_on(device.update()).unwrap(), Outcome::Skipped(Reason::TooLarge));
     device.installs(&image(4_096));
 }
 
@@ -118,5 +129,94 @@ fn a_marked_image_is_not_overwritten() {
         block_on(device.update()),
         Err(Error::Updater(FirmwareUpdaterError::BadState))
     ));
-    assert!(device.flash.dfu.bytes.starts_with(&image(100)) && device.reader.next_offset() == 1);
+    assert!(
+        device.target.flash.dfu.bytes.starts_with(&image(100)) && device.reader.next_offset() == 1
+    );
+}
+
+fn signed(len: usize, secret: u8) -> Vec<u8> {
+    let signature = SigningKey::from_bytes(&[secret; 32]).sign(&Sha512::digest(image(len)));
+    [&image(len), &signature.to_bytes()[..]].concat()
+}
+
+fn with_key(link: &Link) -> Device {
+    let mut device = Device::new(link, 4_096);
+    device.target.key = Some(SigningKey::from_bytes(&[1; 32]).verifying_key());
+    device
+}
+
+#[test]
+fn a_signature_can_lie_anywhere_in_a_page() {
+    for len in [1, 191, 192, 193, 255, 256, 257, 4_096] {
+        with_key(&Link::default().committed(&[&signed(len, 1)])).installs(&image(len));
+    }
+}
+
+#[test]
+fn an_image_with_a_wrong_signature_is_skipped_once() {
+    let mut changed = signed(500, 1);
+    changed[499] ^= 1;
+    let wrong = [changed, signed(500, 2), image(500), image(10), signed(0, 1)];
+    let link = wrong.iter().fold(Link::default(), |link, value| link.committed(&[value]));
+    let mut device = with_key(&link.committed(&[&signed(600, 1)]));
+    for next_offset in 1..=5 {
+        assert_eq!(block_on(device.update()).unwrap(), Outcome::Skipped(Reason::Signature));
+        assert_eq!(device.reader.next_offset(), next_offset);
+    }
+    device.installs(&image(600));
+}
+
+#[test]
+fn the_commands_in_the_header_sign_an_image() {
+    let source = include_str!("../../../../examples/firmware_update/update.rs");
+    let script = source.split("```").nth(1).unwrap().replacen("sh", "", 1).replace("//! ", "");
+    let directory = format!("{}/signing", env!("CARGO_TARGET_TMPDIR"));
+    fs::create_dir_all(&directory).unwrap();
+    fs::write(format!("{directory}/image"), image(3_000)).unwrap();
+    assert!(
+        Command::new("sh")
+            .args(["-ec", &script])
+            .current_dir(&directory)
+            .status()
+            .unwrap()
+            .success()
+    );
+
+    let [key, value] =
+        ["public.key", "signed"].map(|name| fs::read(format!("{directory}/{name}")).unwrap());
+    let mut device = Device::new(&Link::default().committed(&[&value]), 4_096);
+    device.target.key = Some(VerifyingKey::try_from(&key[..]).unwrap());
+    device.installs(&image(3_000));
+}
+
+#[test]
+fn a_device_whose_offset_has_expired_takes_the_newest_valid_image() {
+    let link = [100, 200, 300]
+        .iter()
+        .fold(Link::default(), |link, len| link.committed(&[&signed(*len, 1)]));
+    let mut link = link.aborted(&[&signed(400, 1)]).committed(&[&signed(500, 2)]);
+    link.start = 1;
+    for offset in [0, 6] {
+        let mut device = with_key(&link);
+        device.reader.seek(offset);
+        device.installs(&image(300));
+        assert_eq!(device.reader.next_offset(), 5);
+    }
+    link.start = 5;
+    let mut device = with_key(&link);
+    assert_eq!(
+        (block_on(device.update()).unwrap(), device.reader.next_offset()),
+        (Outcome::Nothing, 5)
+    );
+}
+
+#[test]
+fn a_compressed_image_blocks_no_later_one() {
+    let mut link = Link::default().committed(&[&image(100)]).committed(&[&image(200)]);
+    let (plain, packed) = (&mut link.batches[0].1, &mut [0; 1_000]);
+    let len = RecordBatch::decode(plain).unwrap().compress_into(Compression::Gzip, packed).unwrap();
+    *plain = packed[..len].to_vec();
+    let mut device = Device::new(&link, 4_096);
+    assert_eq!(block_on(device.update()).unwrap(), Outcome::Skipped(Reason::Compressed));
+    device.installs(&image(200));
 }
