@@ -248,7 +248,7 @@ part_size() {
 }
 
 # The images of the codec and the sensor link no panic at opt-level "z" and 3 either, except in the dependencies of SCRAM. Also measures
-# the guide's first program in the profile `dev`, and with `unwrap`.
+# the call `produce` in the profile `dev`, and with `unwrap`.
 part_opt-levels() {
     tools/benchmarks/size/opt-levels
     tools/benchmarks/size/pitfalls
@@ -290,6 +290,11 @@ part_defmt() {
 part_device() {
     firmware/boards qemu
     firmware/qemu/run.sh 300
+}
+
+# The tutorial's device on embassy-net in QEMU, while a real broker restarts and freezes.
+part_tutorial() {
+    firmware/qemu/tutorial.sh
 }
 
 # The gateway's firmware builds within its sizes, and its door accepts clients on this machine.
