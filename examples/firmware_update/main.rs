@@ -4,7 +4,8 @@
 //!     cargo run --example firmware_update --all-features -- BROKER TOPIC OFFSET FILE [PUBLIC_KEY]
 //!
 //! It waits for an image of up to 1 MiB from OFFSET on, and marks it for the next boot. Then it saves the whole DFU partition
-//! to FILE, and prints the offset that a device would store. The topic's batches must not be compressed.
+//! to FILE, and prints the offset that a device would store. If the partition lacks OFFSET, it takes the newest image. The
+//! topic's batches must not be compressed.
 //!
 //! PUBLIC_KEY is a file with the 32 bytes of an Ed25519 key. With it, only signed images are installed. The header of `update.rs`
 //! shows how to sign one, and what to know before you copy that file.
@@ -22,7 +23,7 @@ use flash::Flash;
 use kafka_codec::{AsyncConnection, Remedy, record::PartitionReader};
 use std::{error::Error, time::Duration};
 use tokio::{net::TcpStream, time};
-use update::{Outcome, Target};
+use update::{Outcome, Reason, Target};
 
 const MAX_LEN: usize = 1 << 20;
 /// The time for one image. A download cannot resume, so this has to allow for the slowest link.
@@ -82,7 +83,12 @@ async fn install(
         match time::timeout(TIMEOUT, update::update(&mut kafka, topic, reader, target)).await? {
             Ok(Outcome::Marked) => return Ok(()),
             Ok(Outcome::Skipped(reason)) => {
-                eprintln!("skipped an image before offset {}: {reason:?}", reader.next_offset());
+                let reason = match reason {
+                    Reason::TooLarge => "it is too large",
+                    Reason::Signature => "its signature is missing or wrong",
+                    Reason::Compressed => "its batch is compressed",
+                };
+                eprintln!("skipped an image, since {reason}; next offset {}", reader.next_offset());
             }
             Ok(Outcome::Nothing) if reader.next_offset() == offset => time::sleep(PAUSE).await,
             Ok(Outcome::Nothing) => {}

@@ -43,10 +43,11 @@ impl<'d> Board for Device<'d> {
     type Error = tcp::Error;
     type Socket = TcpConnection<'d, SOCKETS, TCP_OUT, TCP_IN>;
 
-    async fn connect(&self, leader: Option<&Leader>) -> Result<Self::Socket, tcp::Error> {
+    async fn connect(&self, leader: Option<&Leader>) -> Result<Self::Socket, Error<tcp::Error>> {
         let (host, port) = leader.map_or(self.bootstrap, |leader| (&leader.host, leader.port));
         let address = self.dns.get_host_by_name(host, AddrType::IPv4).await;
-        self.tcp.connect((address.or(Err(tcp::Error::ConnectionReset))?, port).into()).await
+        let address = address.or(Err(Error::Io(tcp::Error::ConnectionReset)))?;
+        self.tcp.connect((address, port).into()).await.map_err(Error::Io)
     }
 
     async fn log_and_sleep(&self, error: Error<tcp::Error>, time_ms: u32) {

@@ -41,7 +41,7 @@ impl<const N: usize> BufferedSession<'_, N> {
     }
 
     /// Adds a Produce request without the record's value. Returns the number of unsent bytes that precede the value. At least
-    /// the count of the record's headers follows it, so the value alone never completes the request.
+    /// the count of the record's headers follows it, so writing the value never completes the request.
     pub(in crate::session) fn submit_produce_large(
         &mut self,
         topic: &str,

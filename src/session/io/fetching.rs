@@ -87,7 +87,8 @@ macro_rules! cursor {
             ///
             /// # Errors
             /// - [`ErrorKind::Throttled`](crate::ErrorKind::Throttled) if the previous response was throttled, or a quota has
-            ///   emptied this one. After the wait, another call sends the request again.
+            ///   emptied this one. After the wait, another call sends the request again. Kafka never sends a batch above ten
+            ///   seconds of `consumer_byte_rate`, so for such a batch this repeats until the quota is raised.
             /// - The errors of the transport.
             /// - The errors of [`StreamedRecords::next`](crate::record::StreamedRecords::next), which include the broker's error
             ///   code. Each later call returns the same error, so fetch again with the same reader.

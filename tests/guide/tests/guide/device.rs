@@ -2,6 +2,7 @@
 //! gets holds its reading.
 
 use crate::simulated::{Socket, World};
+use crate::tutorial::log_in::log_in;
 use crate::tutorial::run::{Board, Job, TIMEOUT_MS, run};
 use embassy_futures::select::{Either3, select3};
 use fastrand::Rng;
@@ -19,6 +20,7 @@ const DAY: Duration = Duration::from_secs(86_400);
 
 struct Device<'w> {
     world: &'w World,
+    password: Option<&'w str>,
     bootstraps: Cell<usize>,
     /// The partition and offset of each delivered reading.
     delivered: RefCell<Vec<(i32, i64)>>,
@@ -31,14 +33,14 @@ struct Device<'w> {
 type Command = (i64, Option<Vec<u8>>);
 
 fn reading(number: usize) -> Vec<u8> {
-    format!("{number:200}").into_bytes()
+    format!("{number:370}").into_bytes()
 }
 
 impl<'w> Board for Device<'w> {
     type Error = io::Error;
     type Socket = Socket<'w>;
 
-    async fn connect(&self, leader: Option<&Leader>) -> io::Result<Socket<'w>> {
+    async fn connect(&self, leader: Option<&Leader>) -> Result<Socket<'w>, Error<io::Error>> {
         let brokers = self.world.cluster.brokers();
         let address = match leader {
             Some(leader) => format!("{}:{}", leader.host, leader.port),
@@ -47,7 +49,12 @@ impl<'w> Board for Device<'w> {
                 .clone(),
         };
         self.world.sleep(2).await;
-        self.world.connect(&address, Duration::from_millis(TIMEOUT_MS))
+        let mut socket =
+            self.world.connect(&address, Duration::from_millis(TIMEOUT_MS)).map_err(Error::Io)?;
+        if let Some(password) = self.password {
+            log_in(&mut socket, "alice", password).await?;
+        }
+        Ok(socket)
     }
 
     async fn log_and_sleep(&self, error: Error<io::Error>, time_ms: u32) {
@@ -94,7 +101,7 @@ impl<'w> Device<'w> {
     fn new(world: &'w World, saved_offset: i64) -> Self {
         let (bootstraps, saved_offset) = (Cell::new(0), Cell::new(saved_offset));
         let (delivered, boots, remedies) = Default::default();
-        Self { world, bootstraps, delivered, saved_offset, boots, remedies }
+        Self { world, password: None, bootstraps, delivered, saved_offset, boots, remedies }
     }
 
     fn handle(&self, command: Command) {
@@ -172,7 +179,8 @@ fn world(rng: &mut Rng) -> World {
             (0..rng.u8(1..5)).map(|index| format!("{verb} {batch}.{index}").into_bytes()),
         );
         if rng.u8(..5) == 0 {
-            rng.choice(&mut values).unwrap().resize(300, b' ');
+            let len = rng.choice([240, 300]).unwrap();
+            rng.choice(&mut values).unwrap().resize(len, b' ');
         }
         world.append("commands", &values, batch, end);
     }
@@ -211,7 +219,7 @@ fn the_device_loses_nothing_through_faults_quotas_and_resets() {
         remedies.extend(device.remedies.take());
     }
     assert!(
-        [Remedy::Repeat, Remedy::Wait, Remedy::Locate]
+        [Remedy::Repeat, Remedy::Wait, Remedy::Locate, Remedy::Seek]
             .iter()
             .all(|remedy| remedies.contains(remedy))
     );
@@ -260,4 +268,16 @@ fn the_device_gives_up_without_a_permission() {
     world.cluster.set_writable("readings", false);
     let Err(Error::Kafka(error)) = Device::new(world, 0).boot(DAY) else { panic!() };
     assert_eq!(error, ErrorCode::TopicAuthorizationFailed.into());
+}
+
+#[test]
+fn the_device_logs_in_and_gives_up_with_a_wrong_password() {
+    let users = vec![("alice".into(), "secret".into())];
+    let world = &World::new(Cluster::new(Settings { users, ..Settings::default() }));
+    ["readings", "commands"].into_iter().for_each(|topic| world.cluster.create_topic(topic, 3));
+    let error = Device { password: Some("wrong"), ..Device::new(world, 0) }.boot(DAY).unwrap_err();
+    assert_eq!(error.remedy(), Remedy::GiveUp, "{error}");
+    let device = Device { password: Some("secret"), ..Device::new(world, 0) };
+    device.boot(DAY).unwrap();
+    assert_eq!(device.check(), 0);
 }
