@@ -184,6 +184,9 @@ pub use schema::{ApiKey, Field, FieldId};
 pub use session::io::AsyncConnection;
 #[cfg(feature = "embedded-io")]
 pub use session::io::Connection;
+#[cfg(all(fuzzing, feature = "std", feature = "embedded-io"))]
+#[doc(hidden)]
+pub use stream::compare_scan;
 pub use stream::{
     Chunk, Decoder, Edit, Encoder, Event, EventKind, Transcoder, Value, ValueType, patch, transcode,
 };

@@ -6,5 +6,5 @@
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
     let [response, count, rest @ ..] = input else { return };
     let Some((sizes, body)) = rest.split_at_checked(usize::from(count % 8)) else { return };
-    kafka_codec::stream::compare_scan(*response, body, sizes);
+    kafka_codec::compare_scan(*response, body, sizes);
 });
