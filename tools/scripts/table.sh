@@ -23,15 +23,16 @@ declare -A groups=() rows=() tools=()
 bad_table() { echo "tools/scripts/parts.txt: $1" >&2; exit 2; }
 
 read_table() {
-    local line part row named changes needed group
+    local line part row minutes named changes needed group
     while read -r line; do
-        [[ $line == [a-z]* && ${line//[^|]/} == '||||' ]] || bad_table "this line needs a name and four more columns: $line"
-        IFS='|' read -r part row named changes needed <<<"$line"
+        [[ $line == [a-z]* && ${line//[^|]/} == '|||||' ]] || bad_table "this line needs a name and five more columns: $line"
+        IFS='|' read -r part row minutes named changes needed <<<"$line"
         part=${part// /}
         [ -z "${group_texts[$part]-}" ] || bad_table "$part is already the name of a group"
         declare -F "part_$part" >/dev/null || bad_table "parts.sh has no function part_$part"
         [ -z "${rows[$part]-}" ] || bad_table "$part has two lines"
         [[ ${row// /} == [12] ]] || bad_table "the row of $part is neither 1 nor 2"
+        [[ $minutes =~ ^\ *[0-9]*\ *$ ]] || bad_table "the minutes of $part are not a whole number"
         [[ $named =~ push|weekly ]] || bad_table "no workflow runs $part, which needs the group push or weekly"
         rows[$part]=${row// /}
         # shellcheck disable=SC2034 # check.sh reads it.
