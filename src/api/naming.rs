@@ -68,6 +68,7 @@ impl fmt::Display for Error {
             // These errors are not about a byte.
             (ErrorKind::Session(fault), None) => fault.fmt(f),
             (ErrorKind::Session(fault), Some(name)) => write!(f, "field {name}: {fault}"),
+            (kind @ ErrorKind::Throttled { .. }, _) => kind.fmt(f),
             (kind, None) => write!(f, "byte 0x{:04x}: {kind}", self.offset),
             (kind, Some(name)) => write!(f, "byte 0x{:04x}, field {name}: {kind}", self.offset),
         }

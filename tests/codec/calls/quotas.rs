@@ -6,6 +6,7 @@ use super::*;
 fn wait<T: std::fmt::Debug>(result: Result<T, Error>, kafka: &mut Kafka) {
     let error = result.unwrap_err();
     assert_eq!((error.remedy(), error.throttle_time_ms()), (Remedy::Wait, 700), "{error}");
+    assert_eq!(error.to_string(), "a quota is exceeded: wait for 700 ms");
     assert!(std::mem::take(&mut kafka.io_mut().is_muted) && kafka.is_open());
 }
 
