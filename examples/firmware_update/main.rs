@@ -43,7 +43,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     // The bootloader needs a spare sector to swap the images, and 4 words of state for each sector, plus 2.
     let dfu = Flash::new(MAX_LEN + Flash::ERASE_SIZE);
     let flash = FirmwareUpdaterConfig { dfu, state: Flash::new(3 * Flash::ERASE_SIZE) };
-    let mut target = Target { flash, max_len: MAX_LEN, key };
+    let mut target = Target { flash, max_len: MAX_LEN, key, search: None };
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (mut failed_at, mut failures) = (reader.next_offset(), 0);

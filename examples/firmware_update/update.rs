@@ -40,6 +40,17 @@ pub(crate) struct Target<Dfu, State> {
     pub(crate) max_len: usize,
     /// The public key. Without one, images have no signature.
     pub(crate) key: Option<VerifyingKey>,
+    /// Begin with `None`.
+    pub(crate) search: Option<Search>,
+}
+
+/// The position of the search for the newest image. It outlives an error, since a quota may allow only one image at a time.
+#[derive(Clone, Copy)]
+pub(crate) struct Search {
+    /// No offset from this one to `end` has a valid image.
+    before: i64,
+    /// The end of the partition when the search began. A later image begins it again.
+    end: i64,
 }
 
 #[derive(Debug, PartialEq)]
@@ -70,7 +81,8 @@ pub(crate) enum Error<E> {
 /// Fetches one batch of partition 0, and installs its image. If the reader's offset has expired, installs the newest image.
 ///
 /// After each outcome, store `reader.next_offset()` if it has changed. Do so before you reset, or the device installs the image
-/// again. After an error or a cancellation, call again with the same reader, and with a new connection unless this one is open.
+/// again. After an error or a cancellation, call again with the same reader and target, and with a new connection unless this one
+/// is open.
 pub(crate) async fn update<T: Read + Write>(
     kafka: &mut AsyncConnection<'_, T>,
     topic: &str,
@@ -81,16 +93,19 @@ pub(crate) async fn update<T: Read + Write>(
         Err(Error::Kafka(error)) if error.remedy() == Remedy::Seek => {}
         result => return result,
     }
-    let first = kafka.find_offset(topic, 0, ListOffsetsTimestamp::EARLIEST).await?;
     let end = kafka.find_offset(topic, 0, ListOffsetsTimestamp::LATEST).await?;
+    let interrupted = target.search.filter(|search| search.end == end);
+    let mut before = interrupted.map_or(end, |search| search.before);
     // The last offsets can hold a transaction's marker, a tombstone or a refused image, so this searches backwards. It has a
-    // reader of its own, so that it begins again if it is interrupted.
-    let (mut search, mut after, mut outcome) = (PartitionReader::new(end), end, Outcome::Nothing);
-    while after > first && outcome != Outcome::Marked {
-        search.seek(after - 1);
-        match install(kafka, topic, &mut search, target).await {
+    // reader of its own, so that the stored offset stays expired, and a reset begins the search again.
+    let (mut searcher, mut outcome) = (PartitionReader::new(end), Outcome::Nothing);
+    while before > 0 && outcome != Outcome::Marked {
+        target.search = Some(Search { before, end });
+        searcher.seek(before - 1);
+        match install(kafka, topic, &mut searcher, target).await {
             Ok(Outcome::Nothing) => {}
             Ok(found) => outcome = found,
+            Err(Error::Kafka(error)) if error.remedy() == Remedy::Seek => break,
             Err(Error::Kafka(io::Error::Kafka(error)))
                 if error.kind == ErrorKind::Batch(BatchFault::Transactions) =>
             {
@@ -98,8 +113,9 @@ pub(crate) async fn update<T: Read + Write>(
             }
             Err(error) => return Err(error),
         }
-        after -= 1;
+        before -= 1;
     }
+    target.search = None;
     reader.seek(end);
     Ok(outcome)
 }
@@ -109,7 +125,7 @@ async fn install<T: Read + Write, Dfu: NorFlash, State: NorFlash>(
     kafka: &mut AsyncConnection<'_, T>,
     topic: &str,
     reader: &mut PartitionReader,
-    Target { flash, max_len, key }: &mut Target<Dfu, State>,
+    Target { flash, max_len, key, .. }: &mut Target<Dfu, State>,
 ) -> Result<Outcome, Error<T::Error>> {
     const { assert!(PAGE.is_multiple_of(Dfu::WRITE_SIZE) && PAGE.is_multiple_of(Dfu::READ_SIZE)) };
     const { assert!(State::WRITE_SIZE <= PAGE && State::READ_SIZE <= PAGE) };

@@ -17,6 +17,8 @@ pub(crate) struct Link {
     responses: VecDeque<u8>,
     /// The first offset that retention has left.
     pub(crate) start: i64,
+    /// The number of bytes of records that can still be fetched. A response with more is emptied and throttled.
+    pub(crate) quota: Option<usize>,
     /// The number of bytes that can be read before this error.
     pub(crate) fault: Option<(usize, ErrorKind)>,
 }
@@ -77,6 +79,16 @@ impl Link {
                     [PartitionData { records, aborted_transactions, ..Default::default() }];
                 if !(self.start..=self.end()).contains(&wanted.fetch_offset) {
                     partitions[0].error_code = ErrorCode::OffsetOutOfRange.code();
+                }
+                if partitions[0].error_code == 0
+                    && let Some(left) = &mut self.quota
+                {
+                    let Some(rest) = left.checked_sub(bytes.len()) else {
+                        let emptied = compose!(FetchResponse { throttle_time_ms: 700 });
+                        self.responses.extend(request.respond(&emptied, out)?);
+                        return Ok(());
+                    };
+                    *left = rest;
                 }
                 let responses = [compose!(FetchableTopicResponse { partitions })];
                 request.respond(&compose!(FetchResponse { responses }), out)?

@@ -30,7 +30,7 @@ impl Device {
         Self {
             kafka: link.clone().connect_async(),
             reader: PartitionReader::new(0),
-            target: Target { flash, max_len, key: None },
+            target: Target { flash, max_len, key: None, search: None },
         }
     }
 
@@ -208,6 +208,27 @@ fn a_device_whose_offset_has_expired_takes_the_newest_valid_image() {
         (block_on(device.update()).unwrap(), device.reader.next_offset()),
         (Outcome::Nothing, 5)
     );
+}
+
+#[test]
+fn the_search_for_the_newest_image_ends_under_a_quota_of_one_image() {
+    let values = [signed(300, 1), signed(400, 1), signed(401, 2), signed(402, 2)];
+    let mut link = values.iter().fold(Link::default(), |link, value| link.committed(&[value]));
+    link.start = 1;
+    let with_a_later_image = link.clone().committed(&[&signed(403, 1)]);
+    for (then, len) in [(&link, 400), (&with_a_later_image, 403)] {
+        let mut device = with_key(&link);
+        for _ in 0..2 {
+            device.kafka.io_mut().quota = Some(600);
+            let result = block_on(device.update());
+            assert!(matches!(result, Err(Error::Kafka(error)) if error.throttle_time_ms() == 700));
+            assert_eq!(device.reader.next_offset(), 0);
+        }
+        device.kafka.restart(then.clone());
+        device.kafka.io_mut().quota = Some(600);
+        device.installs(&image(len));
+        assert_eq!(device.reader.next_offset(), then.end());
+    }
 }
 
 #[test]
