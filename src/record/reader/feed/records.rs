@@ -54,7 +54,7 @@ impl<'r> RecordFeed<'r> {
             let Some(batch) = input.bytes.get(..size as usize) else { return false };
             self.is_damaged |= self.selector.reader().checks_crcs && has_wrong_crc(batch);
         }
-        // Without room for a length, there is none for a batch, so the ends of batches do not matter.
+        // A buffer that cannot hold a length never holds a whole batch, so the selector then gets all batches at once.
         self.batch_left = if front.is_some() { size } else { u32::MAX };
         true
     }
