@@ -2,7 +2,7 @@
 
 use crate::board::Board;
 use crate::interface::call;
-use object::{Object, ObjectSegment};
+use object::{Object, ObjectSection, ObjectSegment};
 use std::collections::BTreeMap;
 use std::path::Path;
 use unicorn_engine::{Arch, ArmCpuModel, Mode, Prot, RegisterARM, Unicorn, uc_error};
@@ -40,6 +40,13 @@ impl Image {
     pub(crate) fn load(path: &Path, model: ArmCpuModel) -> Self {
         let elf = std::fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         Self { elf, model }
+    }
+
+    /// Returns the size of the code and constants in bytes.
+    pub(crate) fn flash(&self) -> u64 {
+        let elf = object::File::parse(&*self.elf).expect("the image is an ELF file");
+        let sections = elf.sections().filter(|section| section.address() != 0);
+        sections.filter_map(|section| section.file_range()).map(|(_, size)| size).sum()
     }
 
     /// Runs the image from a reset to its end, and adds the counted instructions to the board's profile.

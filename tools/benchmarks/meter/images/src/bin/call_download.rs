@@ -1,0 +1,17 @@
+//! A connection's `download` of one value.
+#![no_std]
+#![no_main]
+
+use board::interface::TOPIC;
+use kafka_codec::record::{Page, PartitionReader};
+
+board::entry!(|_| board::count_connected(|kafka| {
+    let (mut reader, mut buffer) = (PartitionReader::new(0), [0; 256]);
+    let mut pages = kafka.download(TOPIC, 0, &mut reader, &mut buffer);
+    while let Some(page) = pages.next()? {
+        if let Page::Bytes { at, bytes, .. } = page {
+            board::program(at, bytes)?;
+        }
+    }
+    Ok(())
+}));
