@@ -10,6 +10,7 @@ mod gateway;
 mod hostile;
 mod pinned;
 mod records;
+mod streams;
 mod tokens;
 mod transcode;
 
@@ -57,6 +58,7 @@ pub fn cases(batches: &[Sample]) -> Vec<Case> {
     transcode::add(all);
     gateway::add(all);
     records::add(all, batches);
+    streams::add(all);
     codecs::add(all);
     cases
 }
