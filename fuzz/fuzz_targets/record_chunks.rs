@@ -3,15 +3,12 @@
 //! The input has the size of the buffer, flags, a list of piece sizes, and the `records` field of a response.
 #![no_main]
 
-use kafka_codec::api::fetch::*;
-use kafka_codec::record::{
-    Batch, Batches, PartitionReader, RecordBatchMut, RecordEvent, StreamedRecord, Unpacker,
-};
-use kafka_codec::{Array, BatchFault, Decoder, ErrorKind, Event, Message, Records, Result};
+use kafka_codec::record::{PartitionReader, RecordEvent, StreamedRecord, Unpacker};
+use kafka_codec::{BatchFault, ErrorKind, Result};
+use kafka_codec_fuzz::fetch::{response, walk};
 use kafka_codec_fuzz::{Owned, Streamed, owned, take};
 use libfuzzer_sys::fuzz_target;
 
-const VERSION: i16 = 12;
 const LIMIT: usize = 1 << 16;
 
 /// The records of a response, the offset to fetch next, and the error.
@@ -35,48 +32,6 @@ fuzz_target!(|input: &[u8]| {
         assert!(expected.is_none_or(|expected| expected == record));
     }
 });
-
-/// Returns a response. It can have valid checksums, and list the transaction of the first batch as aborted.
-fn response(log: &[u8], repairs: bool, aborts: bool) -> Vec<u8> {
-    let (mut records, mut aborted, mut start) = (log.to_vec(), vec![], 0);
-    for batch in Batches::new(log) {
-        let Ok(Batch::Records(batch)) = batch else { break };
-        let end = start + batch.bytes().len();
-        if repairs {
-            RecordBatchMut::decode(&mut records[start..end]).expect("a batch").update_crc();
-        }
-        if aborts && start == 0 {
-            let (producer_id, first_offset) = (batch.producer_id(), batch.base_offset());
-            aborted.push(AbortedTransaction { producer_id, first_offset, ..Default::default() });
-        }
-        start = end;
-    }
-    let (records, aborted_transactions) = (Some(Records(&records)), Some(Array::Items(&aborted)));
-    let partitions = [PartitionData { records, aborted_transactions, ..Default::default() }];
-    let topics =
-        [FetchableTopicResponse { partitions: Array::Items(&partitions), ..Default::default() }];
-    let response = FetchResponse { responses: Array::Items(&topics), ..Default::default() };
-    let mut body = vec![0; response.encoded_len(VERSION).expect("a size")];
-    response.encode(VERSION, &mut body).expect("room");
-    body
-}
-
-fn walk(
-    mut body: &[u8],
-    sizes: &[u8],
-    mut on_event: impl FnMut(&Event<'_, '_>) -> Result<()>,
-) -> Result<()> {
-    let mut decoder = Decoder::new(&FetchResponse::SCHEMA, VERSION, body.len()).expect("a message");
-    let mut sizes = sizes.iter().cycle();
-    while !body.is_empty() {
-        let size = sizes.next().map_or(body.len(), |size| usize::from(*size).min(body.len()));
-        let mut piece = body.split_off(..size).expect("bytes");
-        while let Some(event) = decoder.next(&mut piece).expect("a message") {
-            on_event(&event)?;
-        }
-    }
-    Ok(())
-}
 
 /// Returns the verified records.
 fn chunks(body: &[u8], page: usize, sizes: &[u8]) -> Outcome<Owned> {

@@ -86,6 +86,18 @@ fn a_larger_batch_is_checked_at_its_end() {
 }
 
 #[test]
+fn a_larger_batch_is_also_checked_after_one_that_fits() {
+    let mut broker = Broker::new();
+    broker.append(&[record(b"small")], Compression::None);
+    broker.append(&[record(&[7; 30]); 10], Compression::None);
+    broker.log.batches[1].1[80] ^= 1;
+    let (kafka, reader, got) =
+        (&mut broker.connect(128), &mut PartitionReader::new(0), &mut vec![]);
+    assert_eq!(kind(block_on(fetch(kafka, reader, got))), ErrorKind::Batch(BatchFault::Crc));
+    assert_eq!((got[0], reader.next_offset()), (0, 1));
+}
+
+#[test]
 fn a_table_holds_more_aborted_transactions_and_a_retry_needs_none() {
     let broker = || {
         let mut broker = Broker::new();

@@ -11,8 +11,8 @@ use crate::schema::FieldId;
 use crate::stream::Chunk;
 use core::mem;
 
-/// Returns whole records. It passes one batch at a time to the selector, and first compares the checksum if there is room for
-/// the batch.
+/// Returns whole records. It passes one batch at a time to the selector, and compares the checksum first, in the selector's
+/// place, if there is room for the batch.
 pub(crate) struct RecordFeed<'r> {
     /// The number of bytes of the current batch that the selector has not got.
     batch_left: u32,
@@ -50,10 +50,12 @@ impl<'r> RecordFeed<'r> {
         let front = input.bytes.get(..field::LENGTH_FROM);
         let length: u32 = field::get(front.unwrap_or_default(), field::BATCH_LENGTH);
         let size = length.saturating_add(field::LENGTH_FROM as u32);
-        if size as usize <= room && size <= input.total() {
+        let is_checked_first = size as usize <= room && size <= input.total();
+        if is_checked_first {
             let Some(batch) = input.bytes.get(..size as usize) else { return false };
             self.is_damaged |= self.selector.reader().checks_crcs && has_wrong_crc(batch);
         }
+        self.selector.set_verified(is_checked_first && !self.is_damaged);
         // A buffer that cannot hold a length never holds a whole batch, so the selector then gets all batches at once.
         self.batch_left = if front.is_some() { size } else { u32::MAX };
         true

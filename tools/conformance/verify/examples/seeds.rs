@@ -172,6 +172,7 @@ fn batches(root: &Path, corpus: &Path) -> io::Result<()> {
                 Ok(Batch::Records(batch)) => {
                     seeds.push(("record_v2", [&[0, 2, 1, 9], batch.bytes()].concat()));
                     seeds.push(("record_chunks", [&[3, 3, 2, 1, 9], batch.bytes()].concat()));
+                    seeds.push(("record_whole", [&[200, 1, 0, 2, 90, 9], batch.bytes()].concat()));
                     let codec = match batch.compression() {
                         Compression::Gzip => 0,
                         Compression::Snappy => 1,
