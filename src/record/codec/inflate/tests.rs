@@ -89,3 +89,8 @@ fn the_last_two_distances_do_not_exist() {
         assert_eq!(decompress(&stream).map(|content| content.len()), expected, "{symbol}");
     }
 }
+
+#[test]
+fn the_working_memory_is_as_documented() {
+    assert!(size_of::<crate::record::GzipDecoder>() <= 3_600);
+}
