@@ -47,12 +47,12 @@ fn known_data_is_compressed_to_known_sizes() {
     // The small variant has smaller tables and blocks, so each variant has its own sizes.
     for (name, data, fast, small) in [
         ("a line", lines(1), [48, 48, 37, 37, 43, 50], [48, 48, 37, 37, 43, 50]),
-        ("ten lines", lines(10), [111, 114, 99, 99, 127, 147], [113, 114, 99, 99, 127, 147]),
+        ("ten lines", lines(10), [111, 114, 99, 99, 127, 141], [113, 114, 99, 99, 127, 141]),
         (
             "a thousand lines",
             lines(1_000),
-            [3259, 3910, 2841, 3287, 6415, 6832],
-            [3664, 3983, 2847, 3480, 6447, 6884],
+            [3259, 3910, 2841, 3287, 6415, 6826],
+            [3664, 3983, 2847, 3480, 6447, 6878],
         ),
         (
             "letters",
@@ -63,8 +63,8 @@ fn known_data_is_compressed_to_known_sizes() {
         (
             "bits",
             random.bytes(3_000, 2),
-            [533, 512, 142, 157, 1098, 1148],
-            [587, 512, 143, 157, 1098, 1148],
+            [533, 512, 142, 157, 1098, 797],
+            [587, 512, 143, 157, 1098, 797],
         ),
         (
             "small numbers more often than large ones",
@@ -81,14 +81,14 @@ fn known_data_is_compressed_to_known_sizes() {
         (
             "repetitions",
             repetitions(100_000),
-            [55290, 65954, 53052, 55346, 69591, 72560],
-            [81308, 75079, 87499, 89099, 76975, 78505],
+            [55290, 65954, 53052, 55346, 69591, 72271],
+            [81308, 75079, 87499, 89099, 76975, 78170],
         ),
         (
             "noise, then repetitions",
             [random.bytes(40_000, 256), repetitions(9_000)].concat(),
-            [44942, 46262, 45477, 45580, 46436, 44979],
-            [45237, 46376, 46545, 46769, 46545, 45025],
+            [44942, 46262, 45477, 45580, 46436, 44938],
+            [45237, 46376, 46545, 46769, 46545, 44978],
         ),
     ] {
         let encoders: [&mut dyn Compress; 6] = [
@@ -102,6 +102,43 @@ fn known_data_is_compressed_to_known_sizes() {
         let mut out = vec![0xa5; 2 * data.len() + 100];
         let sizes = encoders.map(|encoder| encoder.compress(&data, &mut out).unwrap());
         assert_eq!(sizes, if cfg!(kafka_codec_small) { small } else { fast }, "{name}");
+    }
+}
+
+/// Returns records of 16 bytes: the time, a sensor, its reading and flags. Their matches are short and near.
+fn readings(count: usize) -> Vec<u8> {
+    let (mut random, mut time) = (Random(4), 1_700_000_000_000u64);
+    let mut data = vec![];
+    for _ in 0..count {
+        time += random.below(200) as u64;
+        data.extend(time.to_le_bytes());
+        data.extend((random.below(16) as u16).to_le_bytes());
+        data.extend((101_000 + random.below(600) as u32).to_le_bytes());
+        data.extend(u16::from(random.below(50) == 0).to_le_bytes());
+    }
+    data
+}
+
+#[test]
+fn snappy_is_at_most_3_percent_larger_than_with_snap() {
+    for (name, data) in [
+        ("lines", lines(6_000)),
+        ("readings", readings(9_000)),
+        ("noise", Random(5).bytes(1 << 17, 256)),
+    ] {
+        for data in [&data[..1 << 11], &data[..1 << 14], &data[..1 << 17]] {
+            let mut out = vec![0xa5; 2 * data.len()];
+            let ours = { Snappy::BARE }.compress(data, &mut out).unwrap();
+            assert!(snap::raw::Decoder::new().decompress_vec(&out[..ours]).unwrap() == data);
+            let theirs = snap::raw::Encoder::new().compress_vec(data).unwrap().len();
+            // The small variant's table is an eighth of that of snap, which shows in large content.
+            let percent = if cfg!(kafka_codec_small) && data.len() > 1 << 14 { 104 } else { 103 };
+            assert!(
+                100 * ours <= percent * theirs,
+                "{} bytes of {name}: {ours}, {theirs}",
+                data.len()
+            );
+        }
     }
 }
 
