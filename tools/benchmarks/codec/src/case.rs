@@ -63,7 +63,7 @@ pub const ENCODE: &str = "encode";
 pub const BUILD: &str = "build";
 /// Only computes the CRC. For a single batch, the result is the CRC.
 pub const CRC: &str = "crc";
-/// Compresses content. The result is its size.
+/// Compresses content. The result is the compressed size, which differs between codecs.
 pub const COMPRESS: &str = "compress";
 /// Decompresses content. The result is its size.
 pub const DECOMPRESS: &str = "decompress";

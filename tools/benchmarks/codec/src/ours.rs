@@ -4,7 +4,7 @@
 //! only reading the events.
 
 mod capture;
-mod codecs;
+pub mod codecs;
 mod events;
 mod gateway;
 mod hostile;
@@ -59,7 +59,7 @@ pub fn cases(batches: &[Sample]) -> Vec<Case> {
     gateway::add(all);
     records::add(all, batches);
     streams::add(all);
-    codecs::add(all);
+    codecs::add(all, samples::LARGE_BATCH);
     cases
 }
 

@@ -55,7 +55,18 @@ pub fn encoded(message: &str) -> (i16, &'static [u8]) {
 /// The names of the contents to compress.
 pub const CONTENTS: [&str; 4] = ["json", "log", "binary", "noise"];
 
-/// Returns 128 KB of content to compress.
+/// The usual size of a batch, which is the default of Kafka's producer.
+pub const USUAL_BATCH: usize = 16 << 10;
+/// The size of a large batch.
+pub const LARGE_BATCH: usize = 128 << 10;
+
+/// Returns the name in the cases that compress `len` bytes of a content, such as `gzip-json` or `gzip-json-16k`.
+pub fn compression_name(format: &str, content: &str, len: usize) -> &'static str {
+    let size = if len == LARGE_BATCH { String::new() } else { format!("-{}k", len >> 10) };
+    format!("{format}-{content}{size}").leak()
+}
+
+/// Returns [`LARGE_BATCH`] bytes of content to compress.
 ///
 /// # Panics
 /// If there is no content with this name.
@@ -66,29 +77,29 @@ pub fn content(name: &str) -> &'static [u8] {
         state >> 33
     };
     let mut bytes = Vec::new();
-    while bytes.len() < 1 << 17 {
+    while bytes.len() < LARGE_BATCH {
         match name {
             "json" => {
                 let (sensor, value, time) = (random() % 50, random() % 1_000, random() % 1_000_000);
                 let start = format!(r#"{{"sensor":"cellar-{sensor}","celsius":{value}e-1,"#);
                 bytes.extend(format!(r#"{start}"time":1700000{time:06}}}"#).into_bytes());
             }
-            "log" => bytes = contents::entries(contents::log, 1 << 17),
-            "binary" => bytes = contents::entries(contents::reading, 1 << 17),
+            "log" => bytes = contents::entries(contents::log, LARGE_BATCH),
+            "binary" => bytes = contents::entries(contents::reading, LARGE_BATCH),
             "noise" => bytes.push(random() as u8),
             _ => panic!("no content is called {name}"),
         }
     }
-    bytes.truncate(1 << 17);
+    bytes.truncate(LARGE_BATCH);
     bytes.leak()
 }
 
-/// Returns the same content in compressed form.
+/// Returns `input` as this codec compresses it.
 ///
 /// # Panics
-/// If there is no such content or format.
-pub fn compressed(name: &str, format: &str) -> &'static [u8] {
-    let (input, mut packed) = (content(name), vec![0; 1 << 18]);
+/// If there is no such format.
+pub fn compressed(input: &[u8], format: &str) -> &'static [u8] {
+    let mut packed = vec![0; 2 * input.len()];
     let len = match format {
         "gzip" => GzipEncoder::small().compress(input, &mut packed),
         "snappy" => { Snappy::BARE }.compress(input, &mut packed),

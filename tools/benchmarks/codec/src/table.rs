@@ -2,13 +2,12 @@
 //! other.
 
 use crate::Measured;
-use crate::case::{WALK, WALK_VISIT};
+use crate::case::{COMPRESS, WALK, WALK_VISIT};
 use crate::ours::CODEC;
 
 /// Prints each case in a line. Returns `false` if codecs that do the same work have different
 /// results.
 pub(crate) fn full(results: &[Measured]) -> bool {
-    let mut passed = true;
     println!(
         "{:34} {:24} {:>13} {:>13} {:>6} {:>7} {:>10} {:>6}",
         "message/work", "codec", "instructions", "for each", "ratio", "allocs", "time", "ratio"
@@ -33,6 +32,17 @@ pub(crate) fn full(results: &[Measured]) -> bool {
                 time(one.nanoseconds),
                 ratio(|one| one.nanoseconds),
             );
+        }
+    }
+    results_agree(results)
+}
+
+/// Returns `true` if all cases work, and codecs that do the same work have the same result. Prints the other cases.
+pub(crate) fn results_agree(results: &[Measured]) -> bool {
+    let mut passed = true;
+    for job in jobs(results) {
+        let ours = job.iter().find(|one| one.case.codec == CODEC && one.case.work != COMPRESS);
+        for one in &job {
             if one.result == 0 || ours.is_some_and(|ours| ours.result != one.result) {
                 eprintln!("{}: its result is {:x}", one.case.name(), one.result);
                 passed = false;
@@ -49,52 +59,6 @@ fn for_each(one: &Measured) -> String {
     } else {
         format!("{:.2} byte ", one.instructions as f64 / one.case.size as f64)
     }
-}
-
-/// Prints a line for each job, with this codec and the best of the peers.
-pub(crate) fn markdown(results: &[Measured]) -> bool {
-    println!(
-        "| Message | Bytes | Work | Instructions | Best peer | Ratio | Allocations | Peer | Time | Fastest peer | Ratio |"
-    );
-    println!("|---|--:|---|--:|--:|--:|--:|--:|--:|--:|--:|");
-    for job in jobs(results) {
-        let Some(ours) = job.iter().find(|one| one.case.codec == CODEC) else {
-            continue;
-        };
-        let peers = || job.iter().filter(|one| one.case.codec != CODEC);
-        let best = peers().min_by_key(|one| one.instructions);
-        let fastest = peers().min_by(|a, b| {
-            a.nanoseconds.partial_cmp(&b.nanoseconds).unwrap_or(std::cmp::Ordering::Equal)
-        });
-        let or_none = |cell: Option<String>| cell.unwrap_or_default();
-        println!(
-            "| {} | {} | {} | {} | {} | {} | {} | {} | {} | {} | {} |",
-            ours.case.message,
-            thousands(ours.case.size as u64),
-            ours.case.work,
-            thousands(ours.instructions),
-            or_none(best.map(|one| format!(
-                "{} ({})",
-                thousands(one.instructions),
-                one.case.codec
-            ))),
-            or_none(
-                best.map(|one| format!(
-                    "{:.2}",
-                    ours.instructions as f64 / one.instructions as f64
-                ))
-            ),
-            ours.allocations,
-            or_none(best.map(|one| thousands(one.allocations))),
-            time(ours.nanoseconds),
-            or_none(fastest.map(|one| format!("{} ({})", time(one.nanoseconds), one.case.codec))),
-            or_none(
-                fastest
-                    .and_then(|one| Some(format!("{:.2}", ours.nanoseconds? / one.nanoseconds?)))
-            ),
-        );
-    }
-    results.iter().all(|one| one.result != 0)
 }
 
 /// Prints the cost of a byte as messages grow. Returns `false` if the instructions for each byte of
@@ -139,7 +103,7 @@ pub(crate) fn growth(results: &[Measured]) -> bool {
 /// Groups the results by job, in the order of their first cases.
 ///
 /// Peers always take the version at run time, so a job with a pinned version gets those of the job without one.
-fn jobs(results: &[Measured]) -> Vec<Vec<&Measured>> {
+pub(crate) fn jobs(results: &[Measured]) -> Vec<Vec<&Measured>> {
     let mut jobs: Vec<Vec<&Measured>> = Vec::new();
     for one in results {
         let name = one.case.job();
@@ -169,11 +133,11 @@ fn thousands(value: u64) -> String {
     text
 }
 
-fn time(nanoseconds: Option<f64>) -> String {
+pub(crate) fn time(nanoseconds: Option<f64>) -> String {
     match nanoseconds {
         None => String::new(),
         Some(ns) if ns < 1e3 => format!("{ns:.0} ns"),
-        Some(ns) if ns < 1e6 => format!("{:.2} us", ns / 1e3),
+        Some(ns) if ns < 1e6 => format!("{:.2} µs", ns / 1e3),
         Some(ns) => format!("{:.2} ms", ns / 1e6),
     }
 }

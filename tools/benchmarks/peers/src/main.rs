@@ -33,6 +33,8 @@ mod krabka_owned;
 mod odradek;
 
 use kafka_codec_benches::case::Case;
+use kafka_codec_benches::ours;
+use kafka_codec_benches::samples::{LARGE_BATCH, USUAL_BATCH};
 use kafka_codec_benches::shapes::Sample;
 use std::process::ExitCode;
 
@@ -49,6 +51,9 @@ fn cases(batches: &[Sample]) -> Vec<Case> {
     odradek::add(&mut cases, batches);
     kacrab::add(&mut cases, batches);
     crc::add(&mut cases);
-    codecs::add(&mut cases);
+    // This codec has its own cases for large batches anyway, since those have budgets.
+    ours::codecs::add(&mut cases, USUAL_BATCH);
+    codecs::add(&mut cases, USUAL_BATCH);
+    codecs::add(&mut cases, LARGE_BATCH);
     cases
 }
