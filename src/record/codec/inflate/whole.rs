@@ -1,7 +1,7 @@
 //! Writes all of the content to one buffer. Since matches are copied within a slice, this output has a fast path.
 
 use super::codes::Entry;
-use super::{END_OF_BLOCK, Inflater, MAX_DISTANCES, MAX_MATCH, Output};
+use super::{END_OF_BLOCK, Inflater, MAX_DISTANCES, MAX_MATCH, Output, extra_bits};
 use crate::record::codec::bit_reader::BitReader;
 use crate::record::codec::copy;
 
@@ -93,10 +93,14 @@ impl Whole<'_> {
         }
         let mut after = *bits;
         after.skip(entry.bits());
-        let length = LENGTHS.get(entry.symbol().wrapping_sub(END_OF_BLOCK + 1))?.read(&mut after);
+        let lengths = LENGTHS.get(entry.symbol().wrapping_sub(END_OF_BLOCK + 1))?;
+        let length = lengths.select(after.loaded());
+        after.skip(lengths.extra);
         let entry = codes.distances.short(after.loaded());
         after.skip(entry.bits());
-        let distance = DISTANCES.get(entry.symbol())?.read(&mut after);
+        let distance = DISTANCES.get(entry.symbol())?.select(after.loaded());
+        // The next symbol has to wait for this number, which is computed sooner than it is loaded from the range.
+        after.skip(extra_bits(entry.symbol(), 1));
         copy::repeat_short(self.bytes, self.len, length, self.len.checked_sub(distance)?)
             .or_else(|| repeat_rare(self.bytes, self.len, length, distance))?;
         *bits = after;
@@ -133,14 +137,13 @@ const LENGTHS: [Range; 29] = {
 const DISTANCES: [Range; MAX_DISTANCES] = Range::all(1, 1);
 
 impl Range {
-    /// Returns consecutive ranges from `start`. There are 2^`bits` of them for each number of extra bits, and twice as
-    /// many without extra bits.
+    /// Returns consecutive ranges from `start`, whose sizes follow from [`extra_bits`] with `bits`.
     #[expect(clippy::indexing_slicing, reason = "only computes constants")]
     const fn all<const N: usize>(mut start: u16, bits: u32) -> [Self; N] {
         let mut ranges = [Self { start, extra: 0, mask: 0 }; N];
         let mut symbol = 0;
         while symbol < N {
-            let extra = (symbol as u32 >> bits).saturating_sub(1);
+            let extra = extra_bits(symbol, bits);
             ranges[symbol] = Self { start, extra, mask: (1 << extra) - 1 };
             start += 1 << extra;
             symbol += 1;
@@ -148,12 +151,10 @@ impl Range {
         ranges
     }
 
-    /// Reads the extra bits, which must be loaded, and returns the length or distance.
+    /// Returns the length or distance for the extra bits that `next` starts with.
     #[inline(always)]
-    fn read(self, bits: &mut BitReader<'_>) -> usize {
-        let number = self.start + (bits.loaded() & self.mask);
-        bits.skip(self.extra);
-        number.into()
+    fn select(self, next: u16) -> usize {
+        usize::from(self.start + (next & self.mask))
     }
 }
 
