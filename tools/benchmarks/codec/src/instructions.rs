@@ -50,6 +50,8 @@ fn run(dir: &Path, args: &[String]) -> io::Result<Vec<u64>> {
         .arg(env::current_exe()?)
         .arg(CHILD)
         .args(args)
+        // `cargo peers` sets this for its times. Counts stay those of `cargo benches`.
+        .env_remove("GLIBC_TUNABLES")
         .stdout(Stdio::null())
         .status()
         .map_err(|error| io::Error::new(error.kind(), format!("valgrind: {error}")))?;
