@@ -463,6 +463,13 @@ part_fleet-memory() {
     tools/simulation/fleet/run memory
 }
 
+# Compares the codec with other Kafka codecs and with the crates for compression. It fails if their results differ, but has no
+# limits for times. Clippy runs here and not in `style`, since the peers take minutes to build.
+part_peers() {
+    cargo clippy -q --locked --ignore-rust-version --manifest-path tools/benchmarks/peers/Cargo.toml -- -D warnings
+    cargo peers --markdown
+}
+
 # Compares the client with librdkafka on a real broker, and fails if a figure is above its limit.
 # Clippy runs here and not in `style`, since librdkafka takes minutes to build. With --release, it is built only once.
 part_linux-bench() {

@@ -11,5 +11,5 @@ pub fn add(all: &mut Vec<Case>) {
         cases.add(CRC, move || u64::from(crc(black_box(bytes))));
     };
     add("crc32c", crc32c::crc32c);
-    add("crc-fast", |bytes| crc_fast::crc32_iscsi(bytes));
+    add("crc-fast", crc_fast::crc32_iscsi);
 }
