@@ -96,7 +96,8 @@ impl<const TABLE: usize, const SYMBOLS: usize> Codes<TABLE, SYMBOLS> {
             if entry.bits() == 0 {
                 entry = self.long(next)?;
             }
-            bits.skip(entry.bits());
+            // Without the mask, a Cortex-M0 would call a function for a shift by up to 63 bits.
+            bits.skip(entry.bits() & MAX_BITS as u32);
             Some(entry.symbol())
         }
     }
