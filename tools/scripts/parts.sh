@@ -271,7 +271,7 @@ part_budgets() {
     tools/benchmarks/codec/small --check /walk /skip /capture- gateway-
 }
 
-# The instructions of the guide's programs and of a sensor's wake stay within their budgets, on a Cortex-M0 and a Cortex-M4.
+# The instructions of the calls, the guide's programs and a sensor's wake stay within their budgets, on a Cortex-M0 and a Cortex-M4.
 part_meter() {
     cd tools/benchmarks/meter || return
     ./run
