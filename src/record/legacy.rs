@@ -15,7 +15,7 @@ use crate::wire::{FromWire, Reader};
 pub(super) const MIN_LENGTH: usize = 4 + 1 + 1 + 4 + 4;
 
 /// The byte range of the checksum. Batches have the leader epoch there.
-const CRC: field::Field = field::PARTITION_LEADER_EPOCH;
+pub(super) const CRC: field::Field = field::PARTITION_LEADER_EPOCH;
 
 /// The result of reading a message. The byte offset of an error is the position of the reader.
 type Read<T> = core::result::Result<T, ErrorKind>;

@@ -321,6 +321,24 @@ fn a_compressed_batch_is_an_error_until_it_is_skipped() {
     assert_eq!(offsets, [0, 5]);
 }
 
+/// The checksum of a batch does not cover its magic byte, but that of a message does.
+#[test]
+fn a_batch_whose_magic_is_damaged_is_not_taken_for_an_old_message() {
+    const MAGIC: usize = 16;
+    // The first byte of the batch's checksum is in the place of a message's attributes, and differs with the last offset.
+    for (last_offset, magic) in (3..40).flat_map(|last| [(last, 0), (last, 1)]) {
+        let mut log = [plain(&[1, 2, 3], last_offset), plain(&[50], 50)].concat();
+        log[MAGIC] = magic;
+        let body = response_of(&[partition(&log, &[])]);
+        for (first, room) in [(1, 16), (1, 256), (2, 256)] {
+            let (mut reader, mut found) = (PartitionReader::new(first), vec![]);
+            let result = offsets(&mut reader.stream(&mut vec![0; room]), &body, 9, &mut found);
+            assert_eq!(result.unwrap_err().kind, ErrorKind::Batch(BatchFault::Crc));
+            assert_eq!((found, reader.next_offset()), (vec![], first));
+        }
+    }
+}
+
 #[test]
 fn a_marker_ends_only_the_transaction_before_it() {
     let of = |producer_id, offset| {
