@@ -41,7 +41,8 @@ pub struct ZstdDecoder {
     decoder: Decoder,
 }
 
-/// Compresses to Zstandard. The value is its working memory, and has a size of 88 KB, or 7 KB on microcontrollers.
+/// Compresses to Zstandard. The value is its working memory, and has a size of 88 KiB, or 7 KiB in the small variant,
+/// which microcontrollers get by default.
 ///
 /// Compressing takes some stack in addition. `docs/performance.md` in the repository has the peak on a microcontroller.
 pub struct ZstdEncoder {
