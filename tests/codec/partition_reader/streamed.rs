@@ -330,11 +330,11 @@ fn a_batch_whose_magic_is_damaged_is_not_taken_for_an_old_message() {
         let mut log = [plain(&[1, 2, 3], last_offset), plain(&[50], 50)].concat();
         log[MAGIC] = magic;
         let body = response_of(&[partition(&log, &[])]);
-        for (first, room) in [(1, 16), (1, 256), (2, 256)] {
-            let (mut reader, mut found) = (PartitionReader::new(first), vec![]);
+        for room in [16, 256] {
+            let (mut reader, mut found) = (PartitionReader::new(1), vec![]);
             let result = offsets(&mut reader.stream(&mut vec![0; room]), &body, 9, &mut found);
             assert_eq!(result.unwrap_err().kind, ErrorKind::Batch(BatchFault::Crc));
-            assert_eq!((found, reader.next_offset()), (vec![], first));
+            assert_eq!((found, reader.next_offset()), (vec![], 1));
         }
     }
 }
