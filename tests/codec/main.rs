@@ -56,6 +56,7 @@ mod trailing;
 mod transcode;
 mod transcode_append;
 mod typed;
+mod validation;
 mod window;
 mod zstd;
 

@@ -96,6 +96,11 @@ impl Lz4 {
         }
         Some(Frame { flags: *flags, max_block, rest })
     }
+
+    /// Returns `true` if the header of the frame in `input` lets blocks refer to earlier ones.
+    pub(in crate::record) fn has_linked_blocks(input: &[u8]) -> bool {
+        Self::STANDARD.open(input).is_some_and(|frame| frame.flags & INDEPENDENT == 0)
+    }
 }
 
 impl<'a> Frame<'a> {

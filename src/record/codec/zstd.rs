@@ -127,6 +127,16 @@ impl ZstdDecoder {
         }
         len
     }
+
+    /// Returns the largest window that a frame in `input` declares, up to the first malformed frame.
+    pub(in crate::record) fn largest_window(mut input: &[u8]) -> u64 {
+        let mut largest = 0;
+        while let Some(frame) = Frame::open(input) {
+            largest = frame.window().max(largest);
+            input = frame.skip().unwrap_or_default();
+        }
+        largest
+    }
 }
 
 impl Default for ZstdDecoder {

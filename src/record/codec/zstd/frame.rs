@@ -8,6 +8,8 @@ pub(super) const MAX_BLOCK: usize = 128 * 1024;
 pub(super) struct Frame<'a> {
     /// The decompressed size, if the header has it.
     pub(super) content_len: Option<u64>,
+    /// The encoded size of the window, unless the frame is a single segment.
+    window_descriptor: Option<u8>,
     has_checksum: bool,
     is_last_block: bool,
     /// The bytes from the next block on.
@@ -32,15 +34,15 @@ impl<'a> Frame<'a> {
             let rest = rest.get(u32::from_le_bytes(*len) as usize..)?;
             return Some(Self {
                 content_len: None,
+                window_descriptor: None,
                 has_checksum: false,
                 is_last_block: true,
                 rest,
             });
         }
         let (descriptor, rest) = rest.split_first().filter(|_| *magic == MAGIC)?;
-        // The window, the largest distance of a match, does not matter, since the output has all bytes.
         let has_window = descriptor & 0x20 == 0;
-        let rest = rest.get(usize::from(has_window)..)?;
+        let (window, rest) = rest.split_at_checked(usize::from(has_window))?;
         let (dictionary, rest) = rest.split_at_checked((1 << (descriptor & 3)) >> 1)?;
         if descriptor & 8 != 0 || dictionary.iter().any(|byte| *byte != 0) {
             return None;
@@ -53,10 +55,27 @@ impl<'a> Frame<'a> {
         let size = little_endian(size) + if size_len == 2 { 256 } else { 0 };
         Some(Self {
             content_len: (size_len > 0).then_some(size),
+            window_descriptor: window.first().copied(),
             has_checksum: descriptor & 4 != 0,
             is_last_block: false,
             rest,
         })
+    }
+
+    /// Returns the largest distance that a match may have. Our decoder ignores it, since its output has all bytes.
+    pub(super) fn window(&self) -> u64 {
+        match self.window_descriptor {
+            // The descriptor has an exponent in 5 bits, and eighths of that power in 3 bits.
+            Some(descriptor) => (8 + u64::from(descriptor & 7)) << (7 + (descriptor >> 3)),
+            None => self.content_len.unwrap_or(0),
+        }
+    }
+
+    /// Returns the bytes after the frame, or `None` if it is malformed.
+    pub(super) fn skip(mut self) -> Option<&'a [u8]> {
+        while !matches!(self.next_block()?, Block::End) {}
+        self.checksum()?;
+        Some(self.rest)
     }
 
     /// Splits off a block. Returns `None` if it is malformed.
