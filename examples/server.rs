@@ -1,16 +1,20 @@
 //! A server that keeps topics with one partition in memory. Kafka's clients and the other examples can use it as a
-//! broker. It has no consumer groups, so consumers have to assign partition 0:
+//! broker. A consumer group can have one member.
 //!
 //!     cargo run --example server --all-features -- 9092
 //!     echo hello | cargo run --example write_records --all-features -- 127.0.0.1:9092 readings
 //!     cargo run --example read_records --all-features -- 127.0.0.1:9092 readings
 
-use kafka_codec::api::{api_versions::*, fetch::*, init_producer_id::*, list_offsets::*};
-use kafka_codec::api::{metadata::*, produce::*};
+#[path = "server/groups.rs"]
+mod groups;
+
+use kafka_codec::api::constants::{Acks, ListOffsetsTimestamp};
+use kafka_codec::api::{api_versions::*, fetch::*, find_coordinator::*, init_producer_id::*};
+use kafka_codec::api::{list_offsets::*, metadata::*, produce::*};
 use kafka_codec::frame::{self, Frame, Part, Parts, RequestHeader, RequestIds};
 use kafka_codec::pinned::{Nullable, from_iter, gap};
-use kafka_codec::record::{RecordBatch, RecordBatchMut, TimestampType};
-use kafka_codec::{ApiKey, Array, BatchFault, ErrorCode, ErrorKind, compose};
+use kafka_codec::record::{BatchRefusal, RecordBatch, ValidationOptions};
+use kafka_codec::{ApiKey, Array, ErrorCode, compose};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::io::{Read, Write};
@@ -28,16 +32,24 @@ const APIS: &[ApiVersion] = &[
     // Older releases of librdkafka use gzip, Snappy and LZ4 only if version 0 is announced, although they send a later
     // one. `append` refuses the record formats of versions 0 to 2.
     ApiVersion::new(ApiKey::PRODUCE, 0..=12),
-    // For LZ4, librdkafka also looks for this API. The server has no groups, so it refuses each such request.
-    ApiVersion::new(ApiKey::FIND_COORDINATOR, 0..=0),
     ApiVersion::new(ApiKey::LIST_OFFSETS, 1..=6),
     ApiVersion::new(ApiKey::FETCH, 4..=12),
+    // For LZ4, librdkafka also looks for this API. Version 1 adds transactions, which the server lacks.
+    ApiVersion::new(ApiKey::FIND_COORDINATOR, 0..=0),
+    // The next versions of these add static members.
+    ApiVersion::new(ApiKey::JOIN_GROUP, 0..=4),
+    ApiVersion::new(ApiKey::SYNC_GROUP, 0..=2),
+    ApiVersion::new(ApiKey::HEARTBEAT, 0..=2),
+    ApiVersion::new(ApiKey::LEAVE_GROUP, 0..=2),
+    ApiVersion::new(ApiKey::OFFSET_COMMIT, 2..=6),
+    ApiVersion::new(ApiKey::OFFSET_FETCH, 1..=5),
 ];
 
 /// The size of the largest request. Clients send at most 1 MB at once, unless they are told otherwise.
 const LARGEST: usize = 2 << 20;
 
 /// The most bytes that the records of a batch may have after decompression. A small batch can hold gigabytes of zeros.
+/// A new buffer of this size is cheap, since the system provides its pages only when they are written.
 const LARGEST_UNPACKED: usize = 128 << 20;
 
 /// The maximum number of partitions in a Fetch request.
@@ -52,6 +64,17 @@ struct Server {
     /// Wakes the clients that wait for records.
     news: Condvar,
     next_producer_id: AtomicI64,
+    groups: groups::Groups,
+}
+
+/// The error code and the message for a partition whose batch is not stored.
+#[derive(Clone, Copy)]
+struct Refusal(ErrorCode, Option<&'static str>);
+
+impl From<BatchRefusal> for Refusal {
+    fn from(refusal: BatchRefusal) -> Self {
+        Self(refusal.code(), Some(refusal.message()))
+    }
 }
 
 type Request<'a> = Frame<'a, RequestHeader<'a>>;
@@ -61,8 +84,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let listener = TcpListener::bind(("127.0.0.1", port))?;
     let port = listener.local_addr()?.port().into();
     println!("listening on port {port}");
-    let (topics, news, next_producer_id) = Default::default();
-    let server = Server { port, topics, news, next_producer_id };
+    let (topics, news, next_producer_id, groups) = Default::default();
+    let server = Server { port, topics, news, next_producer_id, groups };
     thread::scope(|scope| {
         for client in listener.incoming() {
             let (server, client) = (&server, client?);
@@ -119,8 +142,13 @@ impl Server {
             ApiKey::PRODUCE => self.store(&request, buffer),
             ApiKey::LIST_OFFSETS => self.list_offsets(&request, buffer),
             ApiKey::FETCH => return self.fetch(&request, buffer, client),
-            // librdkafka would report most other errors even to consumers that assign their partitions.
-            ApiKey::FIND_COORDINATOR => request.refuse(ErrorCode::CoordinatorNotAvailable, buffer),
+            ApiKey::FIND_COORDINATOR => self.find_coordinator(&request, buffer),
+            ApiKey::JOIN_GROUP => self.groups.join(&request, buffer),
+            ApiKey::SYNC_GROUP => self.groups.sync(&request, buffer),
+            ApiKey::HEARTBEAT => self.groups.heartbeat(&request, buffer),
+            ApiKey::LEAVE_GROUP => self.groups.leave(&request, buffer),
+            ApiKey::OFFSET_COMMIT => self.groups.commit(&request, buffer),
+            ApiKey::OFFSET_FETCH => self.groups.fetch_offsets(&request, buffer),
             _ => request.refuse(ErrorCode::UnsupportedVersion, buffer),
         };
         Ok(client.write_all(response?)?)
@@ -145,10 +173,26 @@ impl Server {
                 compose!(MetadataResponsePartition { replica_nodes: [0], isr_nodes: [0] });
             compose!(MetadataResponseTopic { name: Some(name), partitions: [partition] })
         }));
-        request.respond(
-            &compose!(MetadataResponse { brokers, cluster_id: Some("server"), topics }),
-            buffer,
-        )
+        // kafkajs asks the controller for its producer id.
+        let response = compose!(MetadataResponse {
+            brokers,
+            cluster_id: Some("server"),
+            controller_id: 0,
+            topics
+        });
+        request.respond(&response, buffer)
+    }
+
+    fn find_coordinator<'b>(
+        &self,
+        request: &Request<'_>,
+        buffer: &'b mut [u8],
+    ) -> kafka_codec::Result<&'b [u8]> {
+        if request.decode::<FindCoordinatorRequest>()?.key.is_empty() {
+            return request.refuse(ErrorCode::CoordinatorNotAvailable, buffer);
+        }
+        let response = compose!(FindCoordinatorResponse { host: "127.0.0.1", port: self.port });
+        request.respond(&response, buffer)
     }
 
     fn store<'b>(
@@ -156,16 +200,24 @@ impl Server {
         request: &Request<'_>,
         buffer: &'b mut [u8],
     ) -> kafka_codec::Result<&'b [u8]> {
-        let topics = request.decode::<ProduceRequest>()?.topic_data;
-        let mut refusal = ErrorCode::None;
+        let produce: ProduceRequest<'_> = request.decode()?;
+        if !(Acks::ALL..=Acks::LEADER).contains(&produce.acks) {
+            return request.refuse(ErrorCode::InvalidRequiredAcks, buffer);
+        }
+        let mut last_error = ErrorCode::None;
         let mut responses = Vec::new();
-        for topic in topics {
+        for topic in produce.topic_data {
             let partitions = topic.partition_data.iter().map(|partition| {
-                let stored =
-                    self.append(topic.name, &partition).inspect_err(|error| refusal = *error);
+                let stored = self.append(&produce, request.version, topic.name, &partition);
+                let Refusal(error, error_message) =
+                    stored.err().unwrap_or(Refusal(ErrorCode::None, None));
+                if error.is_error() {
+                    last_error = error;
+                }
                 compose!(PartitionProduceResponse {
                     index: partition.index,
-                    error_code: stored.err().map_or(0, ErrorCode::code),
+                    error_code: error.code(),
+                    error_message,
                     base_offset: stored.unwrap_or(-1),
                 })
             });
@@ -177,33 +229,37 @@ impl Server {
         self.news.notify_all();
         if !request.is_answered() {
             // The client learns about errors only by the end of the connection.
-            ErrorCode::check(refusal.code())?;
+            ErrorCode::check(last_error.code())?;
         }
         request.respond(&compose!(ProduceResponse { responses: from_iter(responses) }), buffer)
     }
 
     /// Stores the batch for a partition, and returns its offset. A real broker also recognizes batches that it gets again,
     /// by their sequence numbers.
-    fn append(&self, topic: &str, partition: &PartitionProduceData<'_>) -> Result<i64, ErrorCode> {
+    fn append(
+        &self,
+        request: &ProduceRequest<'_>,
+        version: i16,
+        topic: &str,
+        partition: &PartitionProduceData<'_>,
+    ) -> Result<i64, Refusal> {
         if partition.index != 0 {
-            return Err(ErrorCode::UnknownTopicOrPartition);
+            return Err(Refusal(ErrorCode::UnknownTopicOrPartition, None));
         }
-        let batch = partition.batch()?;
-        let mut bytes = batch.bytes().to_vec();
-        let mut stored =
-            RecordBatchMut::decode(&mut bytes).map_err(|_| ErrorCode::CorruptMessage)?;
-        // Some clients leave out the highest timestamp, and a copy of another log's batch can claim a log append time.
-        stored.set_attributes(batch.attributes().with_timestamp_type(TimestampType::CreateTime));
-        let max_timestamp =
-            check_records(&stored.as_batch().map_err(|_| ErrorCode::CorruptMessage)?)?;
-        stored.set_max_timestamp(max_timestamp).update_crc();
-
+        let mut buffer = vec![0; LARGEST_UNPACKED];
         let mut logs = self.topics.lock().unwrap();
-        let log = logs.entry(topic.to_owned()).or_default();
-        let offset = end(log);
-        stored.set_base_offset(offset);
-        log.insert(offset + i64::from(batch.record_count()), bytes.into());
-        Ok(offset)
+        let options = ValidationOptions::new(version, logs.get(topic).map_or(0, end));
+        let batch = partition.validate_into(options, &mut buffer)?;
+        // No marker would ever end the transaction.
+        if batch.attributes().is_transactional() {
+            let error = match request.transactional_id {
+                Some(_) => ErrorCode::InvalidTxnState,
+                None => ErrorCode::TransactionalIdAuthorizationFailed,
+            };
+            return Err(Refusal(error, Some("the server has no transactions")));
+        }
+        logs.entry(topic.to_owned()).or_default().insert(batch.next_offset(), batch.bytes().into());
+        Ok(batch.base_offset())
     }
 
     fn list_offsets<'b>(
@@ -213,24 +269,23 @@ impl Server {
     ) -> kafka_codec::Result<&'b [u8]> {
         let topics = request.decode::<ListOffsetsRequest>()?.topics;
         let logs = self.topics.lock().unwrap();
-        let topics = from_iter(topics.iter().map(|topic| {
-            let end = logs.get(topic.name).map_or(0, end);
-            let partitions = from_iter(topic.partitions.iter().map(move |partition| {
-                let offset = match partition.timestamp {
-                    // These stand for the first and the next offset.
-                    -2 => 0,
-                    -1 => end,
-                    // There is no record with this time or a later one.
-                    _ => -1,
+        let (empty, mut responses) = (Log::new(), Vec::new());
+        for topic in topics {
+            let log = logs.get(topic.name).unwrap_or(&empty);
+            let partitions = topic.partitions.iter().map(|partition| {
+                let (offset, timestamp) = match partition.timestamp {
+                    ListOffsetsTimestamp::EARLIEST => (0, -1),
+                    ListOffsetsTimestamp::LATEST => (end(log), -1),
+                    time => first_since(log, time).unwrap_or((-1, -1)),
                 };
-                compose!(ListOffsetsPartitionResponse {
-                    partition_index: partition.partition_index,
-                    offset
-                })
-            }));
-            compose!(ListOffsetsTopicResponse { name: topic.name, partitions })
-        }));
-        request.respond(&compose!(ListOffsetsResponse { topics }), buffer)
+                let partition_index = partition.partition_index;
+                compose!(ListOffsetsPartitionResponse { partition_index, offset, timestamp })
+            });
+            // `respond` may run an iterator twice, and a search can decompress a batch.
+            let partitions = from_iter(partitions.collect::<Vec<_>>());
+            responses.push(compose!(ListOffsetsTopicResponse { name: topic.name, partitions }));
+        }
+        request.respond(&compose!(ListOffsetsResponse { topics: from_iter(responses) }), buffer)
     }
 
     /// Sends the batches straight from the logs.
@@ -271,6 +326,7 @@ impl Server {
                     partition_index: partition.partition,
                     error_code: if is_in_log { 0 } else { ErrorCode::OffsetOutOfRange.code() },
                     high_watermark: end,
+                    last_stable_offset: end,
                     // librdkafka cannot parse null, so the records are `Some` even if they are empty.
                     records: Nullable(Some(gap(len))),
                 })
@@ -299,33 +355,12 @@ fn end(log: &Log) -> i64 {
     log.last_key_value().map_or(0, |(end, _)| *end)
 }
 
-/// Reads all records of a batch, since a right checksum does not show that consumers can. Returns their highest timestamp.
-fn check_records(batch: &RecordBatch<'_>) -> Result<i64, ErrorCode> {
-    let mut unpacked = Vec::new();
-    let records = loop {
-        match batch.records_with(&mut unpacked).map_err(|error| error.kind) {
-            Ok(records) => break records,
-            Err(ErrorKind::BufferTooSmall { need }) => {
-                if unpacked.len() == LARGEST_UNPACKED {
-                    return Err(ErrorCode::MessageTooLarge);
-                }
-                unpacked = vec![0; (need as usize).max(2 * unpacked.len()).min(LARGEST_UNPACKED)];
-            }
-            // The program was built without the feature for this compression.
-            Err(ErrorKind::Batch(BatchFault::Codec)) => {
-                return Err(ErrorCode::UnsupportedCompressionType);
-            }
-            Err(_) => return Err(ErrorCode::InvalidRecord),
-        }
-    };
-    let mut max_timestamp = -1;
-    for (record, offset) in records.zip(0..) {
-        let record = record.map_err(|_| ErrorCode::InvalidRecord)?;
-        // Kafka overlooks this in an uncompressed batch, but a consumer that continues after a wrong offset misses records.
-        if record.offset != offset {
-            return Err(ErrorCode::InvalidRecord);
-        }
-        max_timestamp = record.timestamp.max(max_timestamp);
-    }
-    Ok(max_timestamp)
+/// Returns the offset and the timestamp of the first record whose timestamp is `time` or later.
+fn first_since(log: &Log, time: i64) -> Option<(i64, i64)> {
+    // Timestamps need not increase, so a binary search could miss the first one.
+    let mut batches = log.values().map(|bytes| RecordBatch::decode(bytes).expect("was validated"));
+    let batch = batches.find(|batch| batch.max_timestamp() >= time)?;
+    let mut buffer = vec![0; LARGEST_UNPACKED];
+    let mut records = batch.records_with(&mut buffer).expect("was validated").flatten();
+    records.find(|record| record.timestamp >= time).map(|record| (record.offset, record.timestamp))
 }

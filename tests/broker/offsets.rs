@@ -34,3 +34,20 @@ fn brokers_check_the_records_of_a_batch() {
     let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
     super::batches::assert_records_are_checked(&brokers()[0], &topic.name, now, Ok(()));
 }
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn brokers_refuse_what_our_servers_refuse() {
+    let topic = Topic::create("refused-batches", &[1], &[]);
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
+    let unreadable = kafka_codec::ErrorCode::UnknownServerError;
+    super::batches::assert_refusals_are_those_of_kafka(&brokers()[0], &topic.name, now, unreadable);
+}
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn brokers_find_offsets_by_time() {
+    let topic = Topic::create("offsets-by-time", &[1], &[]);
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
+    super::batches::assert_offsets_are_found_by_time(&brokers()[0], &topic.name, now);
+}

@@ -2,6 +2,7 @@
 #![cfg(all(feature = "std", feature = "registry", feature = "names", feature = "gzip"))]
 
 mod batches;
+mod groups;
 
 use kafka_codec::api::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic};
@@ -115,6 +116,22 @@ fn the_records_of_a_batch_are_checked() {
 }
 
 #[test]
+fn what_kafka_refuses_is_refused() {
+    let (server, now) = (Server::start(), 1_700_000_000_000);
+    batches::assert_refusals_are_those_of_kafka(
+        &server.address,
+        "t",
+        now,
+        ErrorCode::InvalidRecord,
+    );
+}
+
+#[test]
+fn offsets_are_found_by_time() {
+    batches::assert_offsets_are_found_by_time(&Server::start().address, "t", 1_700_000_000_000);
+}
+
+#[test]
 fn a_file_is_uploaded_and_served() {
     let (server, text) = (Server::start(), "picture ".repeat(125_000));
     let path = format!("{}/served", env!("CARGO_TARGET_TMPDIR"));
@@ -159,7 +176,7 @@ fn the_versions_that_let_librdkafka_compress_are_announced() {
         let api = apis.iter().find(|api| api.api_key == key.0).expect("is announced");
         assert!((api.min_version..=api.max_version).contains(&version), "{api:?}");
     }
-    // The server has no groups.
+    // The request names no group.
     let body = server.call(0, &FindCoordinatorRequest::default());
     let response = FindCoordinatorResponse::decode(0, &body).expect("decodes");
     assert_eq!(response.error_code, ErrorCode::CoordinatorNotAvailable.code());

@@ -1,0 +1,202 @@
+//! Consumer groups of one member each, as in Kafka with `group.max.size=1`. They are here for clients that cannot consume
+//! without a group, such as kafkajs.
+
+use super::Request;
+use kafka_codec::api::{heartbeat::*, join_group::*, leave_group::*, sync_group::*};
+use kafka_codec::api::{offset_commit::*, offset_fetch::*};
+use kafka_codec::pinned::from_iter;
+use kafka_codec::{ErrorCode, Result, compose};
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::thread;
+use std::time::{Duration, Instant};
+
+#[derive(Default)]
+pub(super) struct Groups(Mutex<BTreeMap<String, Group>>);
+
+#[derive(Default)]
+struct Group {
+    member: Option<Member>,
+    generation: i32,
+    /// The committed offset and its metadata, by topic and partition.
+    offsets: BTreeMap<(String, i32), (i64, Option<String>)>,
+}
+
+struct Member {
+    id: String,
+    session_timeout: Duration,
+    expiry: Instant,
+}
+
+impl Groups {
+    pub(super) fn join<'b>(&self, request: &Request<'_>, buffer: &'b mut [u8]) -> Result<&'b [u8]> {
+        let join: JoinGroupRequest<'_> = request.decode()?;
+        let Some(protocol) = join.protocols.iter().next() else {
+            return request.refuse(ErrorCode::InconsistentGroupProtocol, buffer);
+        };
+        if join.member_id.is_empty() {
+            self.wait_for_member(join.group_id);
+        }
+        let (generation_id, id) = match self.with(join.group_id, |group| group.admit(&join)) {
+            Ok(admitted) => admitted,
+            Err(error) => return request.refuse(error, buffer),
+        };
+        // The only member is the leader, so it assigns the partitions to itself.
+        let member_id = id.as_str();
+        let response = compose!(JoinGroupResponse {
+            generation_id,
+            protocol_name: Some(protocol.name),
+            leader: member_id,
+            member_id,
+            members: [compose!(JoinGroupResponseMember { member_id, metadata: protocol.metadata })],
+        });
+        request.respond(&response, buffer)
+    }
+
+    pub(super) fn sync<'b>(&self, request: &Request<'_>, buffer: &'b mut [u8]) -> Result<&'b [u8]> {
+        let SyncGroupRequest { group_id, member_id, assignments, .. } = request.decode()?;
+        let error_code = self.with(group_id, |group| group.renew(member_id)).code();
+        let own = assignments.iter().find(|assignment| assignment.member_id == member_id);
+        let assignment = own.map_or(&[][..], |own| own.assignment);
+        request.respond(&compose!(SyncGroupResponse { error_code, assignment }), buffer)
+    }
+
+    pub(super) fn heartbeat<'b>(
+        &self,
+        request: &Request<'_>,
+        buffer: &'b mut [u8],
+    ) -> Result<&'b [u8]> {
+        let HeartbeatRequest { group_id, member_id, .. } = request.decode()?;
+        let error_code = self.with(group_id, |group| group.renew(member_id)).code();
+        request.respond(&compose!(HeartbeatResponse { error_code }), buffer)
+    }
+
+    pub(super) fn leave<'b>(
+        &self,
+        request: &Request<'_>,
+        buffer: &'b mut [u8],
+    ) -> Result<&'b [u8]> {
+        let LeaveGroupRequest { group_id, member_id, .. } = request.decode()?;
+        let left = self.with(group_id, |group| group.member.take_if(|own| own.id == member_id));
+        let error_code = left.map_or(ErrorCode::UnknownMemberId.code(), |_| 0);
+        request.respond(&compose!(LeaveGroupResponse { error_code }), buffer)
+    }
+
+    pub(super) fn commit<'b>(
+        &self,
+        request: &Request<'_>,
+        buffer: &'b mut [u8],
+    ) -> Result<&'b [u8]> {
+        let OffsetCommitRequest { group_id, member_id, topics, .. } = request.decode()?;
+        let error = self.with(group_id, |group| {
+            // A consumer that assigns its partitions has no member id. It may commit while the group is empty.
+            let is_outside = member_id.is_empty() && group.member.is_none();
+            let error = if is_outside { ErrorCode::None } else { group.renew(member_id) };
+            if error.is_error() {
+                return error;
+            }
+            for topic in topics {
+                for partition in topic.partitions {
+                    let metadata = partition.committed_metadata.map(str::to_owned);
+                    let key = (topic.name.to_owned(), partition.partition_index);
+                    group.offsets.insert(key, (partition.committed_offset, metadata));
+                }
+            }
+            ErrorCode::None
+        });
+        let topics = from_iter(topics.iter().map(|topic| {
+            let partitions = from_iter(topic.partitions.iter().map(|partition| {
+                let (partition_index, error_code) = (partition.partition_index, error.code());
+                compose!(OffsetCommitResponsePartition { partition_index, error_code })
+            }));
+            compose!(OffsetCommitResponseTopic { name: topic.name, partitions })
+        }));
+        request.respond(&compose!(OffsetCommitResponse { topics }), buffer)
+    }
+
+    pub(super) fn fetch_offsets<'b>(
+        &self,
+        request: &Request<'_>,
+        buffer: &'b mut [u8],
+    ) -> Result<&'b [u8]> {
+        let OffsetFetchRequest { group_id, topics, .. } = request.decode()?;
+        let offsets = &self.with(group_id, |group| group.offsets.clone());
+        let mut asked = BTreeMap::<&str, Vec<i32>>::new();
+        match topics {
+            Some(topics) => asked.extend(
+                topics.iter().map(|topic| (topic.name, topic.partition_indexes.iter().collect())),
+            ),
+            // The client wants all.
+            None => {
+                for (topic, partition) in offsets.keys() {
+                    asked.entry(topic).or_default().push(*partition);
+                }
+            }
+        }
+        let topics = from_iter(asked.iter().map(|(&name, partitions)| {
+            let partitions = from_iter(partitions.iter().map(move |&partition_index| {
+                let committed = offsets.get(&(name.to_owned(), partition_index));
+                compose!(OffsetFetchResponsePartition {
+                    partition_index,
+                    committed_offset: committed.map_or(-1, |(offset, _)| *offset),
+                    metadata: committed.map_or(Some(""), |(_, metadata)| metadata.as_deref()),
+                })
+            }));
+            compose!(OffsetFetchResponseTopic { name, partitions })
+        }));
+        request.respond(&compose!(OffsetFetchResponse { topics }), buffer)
+    }
+
+    /// Waits until the group's member sends a request or its session ends. So a consumer can replace one that has crashed.
+    fn wait_for_member(&self, group_id: &str) {
+        let expiry = || self.with(group_id, |group| group.member.as_ref().map(|own| own.expiry));
+        let first = expiry();
+        while first.is_some() && expiry() == first {
+            thread::sleep(Duration::from_millis(100));
+        }
+    }
+
+    /// Passes a group to `change`, without a member whose session has ended.
+    fn with<T>(&self, group_id: &str, change: impl FnOnce(&mut Group) -> T) -> T {
+        let mut groups = self.0.lock().unwrap();
+        let group = groups.entry(group_id.to_owned()).or_default();
+        group.member.take_if(|member| member.expiry < Instant::now());
+        change(group)
+    }
+}
+
+impl Group {
+    /// Makes a consumer the member. Returns the new generation and its member id.
+    fn admit(
+        &mut self,
+        join: &JoinGroupRequest<'_>,
+    ) -> std::result::Result<(i32, String), ErrorCode> {
+        // These are the limits of Kafka's brokers.
+        if !(6_000..=1_800_000).contains(&join.session_timeout_ms) {
+            return Err(ErrorCode::InvalidSessionTimeout);
+        }
+        let id = match (&self.member, join.member_id) {
+            // The process id keeps the members of an earlier run of the server apart.
+            (None, "") => format!("member-{}-{}", std::process::id(), self.generation),
+            (Some(_), "") => return Err(ErrorCode::GroupMaxSizeReached),
+            (Some(member), id) if member.id == id => id.to_owned(),
+            _ => return Err(ErrorCode::UnknownMemberId),
+        };
+        let session_timeout = Duration::from_millis(join.session_timeout_ms as u64);
+        let expiry = Instant::now() + session_timeout;
+        self.member = Some(Member { id: id.clone(), session_timeout, expiry });
+        self.generation += 1;
+        Ok((self.generation, id))
+    }
+
+    /// Extends the session of the member, and returns the error code for its request.
+    fn renew(&mut self, member_id: &str) -> ErrorCode {
+        match &mut self.member {
+            Some(member) if member.id == member_id => {
+                member.expiry = Instant::now() + member.session_timeout;
+                ErrorCode::None
+            }
+            _ => ErrorCode::UnknownMemberId,
+        }
+    }
+}
