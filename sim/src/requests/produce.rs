@@ -13,9 +13,9 @@ use kafka_codec::api::describe_producers::*;
 use kafka_codec::api::init_producer_id::*;
 use kafka_codec::api::produce::*;
 use kafka_codec::record::{
-    Batch, BatchHeader, Batches, Compression, RecordBatch, RecordBatchMut, TimestampType,
+    Batch, BatchHeader, BatchRefusal, Batches, Compression, RecordBatch, ValidationOptions,
 };
-use kafka_codec::{ApiKey, BatchFault, ErrorKind};
+use kafka_codec::{ApiKey, Records};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
@@ -136,25 +136,25 @@ fn write(
     let producer_id = batch.header().producer_id;
     let is_mapped = !batch.has_producer_id() || state.accepts_producer_id(producer_id);
     ensure(is_mapped, ErrorCode::InvalidProducerIdMapping)?;
-    check_header(&batch, &config)?;
+    // Brokers look at the base offset before the size, and at everything else after it.
+    ensure(batch.base_offset() == 0, ErrorCode::InvalidRecord)?;
+    ensure(batch.bytes().len() <= config.max_message_bytes, ErrorCode::MessageTooLarge)?;
 
-    // Brokers set the timestamp type and the highest timestamp, whatever the client sends. The log updates the checksum.
-    let mut bytes = batch.bytes().to_vec();
-    let mut copy = RecordBatchMut::decode(&mut bytes).expect("was checked");
-    copy.set_attributes(batch.attributes().with_timestamp_type(TimestampType::CreateTime));
-    let batch = copy.as_batch().expect("was checked");
+    let options = ValidationOptions::new(call.version(), partition.log().end())
+        .with_leader_epoch(leader_epoch)
+        .with_unchecked_offsets();
+    let bytes = validate(&batch, options)?;
+    let batch = RecordBatch::decode(&bytes).expect("was checked");
     let times = config.timestamps(timestamp, state.settings().release);
     // Kafka before 2.4 calls a record without a key corrupt. Produce 7 is left out, since newer services also end there.
     let is_old = !state.apis.accepts(ApiKey::PRODUCE, 7) && call.version() < 7;
-    let max_timestamp =
-        check_records(&batch, &config, &times, wrong).map_err(|error| match error {
-            ErrorCode::InvalidRecord if is_old && !wrong.is_empty() => ErrorCode::CorruptMessage,
-            error => error,
-        })?;
+    check_topic_rules(&batch, &config, &times, wrong).map_err(|error| match error {
+        ErrorCode::InvalidRecord if is_old => ErrorCode::CorruptMessage,
+        error => error,
+    })?;
     if let Some(known) = partition.producers().check(&batch.header())? {
         return Ok(Stored { header: known, log_append_time: known.max_timestamp, leader_epoch });
     }
-    let batch = copy.set_max_timestamp(max_timestamp).as_batch().expect("was checked");
     let header = state.topics.append(&name, part.index, &batch, timestamp, &state.brokers);
     let log_append_time = if config.has_append_time { timestamp } else { -1 };
     Ok(Stored { header, log_append_time, leader_epoch })
@@ -233,7 +233,8 @@ pub(super) fn describe_producers(state: &mut State, call: &Call) -> Handled {
     call.respond(&new!(DescribeProducersResponse { topics }))
 }
 
-/// Returns the only batch of a partition in a Produce request of this version.
+/// Returns the only batch of a partition in a Produce request of this version. Brokers make these checks before they look at
+/// the partition, and ignore an incomplete batch after the first.
 fn only_batch(records: &[u8], version: i16) -> Result<RecordBatch<'_>> {
     let mut batches = Batches::new(records);
     // The magic byte has this offset in all formats.
@@ -252,29 +253,38 @@ fn only_batch(records: &[u8], version: i16) -> Result<RecordBatch<'_>> {
     }
 }
 
-/// Checks the size, the checksum and the header of a batch, except for its sequence number.
-fn check_header(batch: &RecordBatch, config: &TopicConfig) -> Result {
-    let header = batch.header();
-    ensure(header.base_offset == 0, ErrorCode::InvalidRecord)?;
-    ensure(batch.bytes().len() <= config.max_message_bytes, ErrorCode::MessageTooLarge)?;
-    ensure(batch.verify_crc().is_ok(), ErrorCode::CorruptMessage)?;
-    let is_right = header.record_count > 0
-        && header.last_offset_delta == header.record_count - 1
-        && !header.attributes.is_control()
-        && (header.producer_id < 0 || header.base_sequence >= 0);
-    ensure(is_right, ErrorCode::InvalidRecord)
+/// Returns the batch as the log stores it, or the error with which Kafka refuses it.
+fn validate(batch: &RecordBatch, options: ValidationOptions) -> Result<Vec<u8>> {
+    let partition = new!(PartitionProduceData { records: Some(Records(batch.bytes())) });
+    let ratio = if batch.compression() == Compression::None { 1 } else { 4 };
+    let mut buffer = vec![0; ratio * batch.bytes().len()];
+    loop {
+        match partition.validate_into(options, &mut buffer) {
+            Ok(stored) => return Ok(stored.bytes().to_vec()),
+            Err(BatchRefusal::TooLarge { need }) => buffer.resize(need.max(2 * buffer.len()), 0),
+            // Kafka does not catch the exceptions of its decompressors. It also fails in its attempt to correct the offsets in a
+            // compressed batch.
+            Err(
+                BatchRefusal::UnsupportedCompression
+                | BatchRefusal::MalformedCompression
+                | BatchRefusal::Lz4LinkedBlocks
+                | BatchRefusal::ZstdWindow
+                | BatchRefusal::Offsets,
+            ) => return Err(ErrorCode::UnknownServerError),
+            Err(refusal) => return Err(refusal.code()),
+        }
+    }
 }
 
-/// Checks the records, and returns their highest timestamp. `times` has the allowed ones. Adds single wrong records to `wrong`.
-fn check_records(
+/// Checks the keys and timestamps of the records. `times` has the allowed ones. Adds the records at fault to `wrong`.
+fn check_topic_rules(
     batch: &RecordBatch,
     config: &TopicConfig,
     times: &RangeInclusive<i64>,
     wrong: &mut Wrong,
-) -> Result<i64> {
-    let (mut index, mut has_wrong_time, mut max_timestamp) = (0, false, NO_TIMESTAMP);
-    let mut has_wrong_offset = false;
-    let read = for_each_record(batch, |record| {
+) -> Result {
+    let (mut index, mut has_wrong_time) = (0, false);
+    for_each_record(batch, |record| {
         let lacks_key = config.is_compact && record.key.is_none();
         let is_timely = record.timestamp == NO_TIMESTAMP || times.contains(&record.timestamp);
         if lacks_key || !is_timely {
@@ -291,22 +301,9 @@ fn check_records(
             }));
             has_wrong_time |= !lacks_key;
         }
-        has_wrong_offset |= record.offset != i64::from(index);
         index += 1;
-        max_timestamp = max_timestamp.max(record.timestamp);
-    });
-    read.map_err(|error| match error.kind {
-        ErrorKind::Batch(BatchFault::Codec | BatchFault::Compressed) => {
-            ErrorCode::UnknownServerError
-        }
-        _ => ErrorCode::InvalidRecord,
-    })?;
+    })
+    .expect("was checked");
     ensure(!has_wrong_time, ErrorCode::InvalidTimestamp)?;
-    ensure(wrong.is_empty(), ErrorCode::InvalidRecord)?;
-    // Brokers store wrong offsets in an uncompressed batch, and fail in their attempt to correct those of a compressed one.
-    ensure(
-        !has_wrong_offset || batch.compression() == Compression::None,
-        ErrorCode::UnknownServerError,
-    )?;
-    Ok(max_timestamp)
+    ensure(wrong.is_empty(), ErrorCode::InvalidRecord)
 }

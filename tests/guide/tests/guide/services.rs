@@ -8,6 +8,7 @@ mod broker;
 mod batches;
 
 use broker::Broker;
+use kafka_codec::ErrorCode;
 use kafka_sim::{Cluster, Mechanism, Service, Settings};
 use std::fs::{self, File};
 use std::path::Path;
@@ -120,4 +121,21 @@ fn each_service_checks_the_records_of_a_batch() {
             Ok(()),
         );
     }
+}
+
+#[test]
+fn the_simulator_refuses_what_kafka_refuses() {
+    let broker = start(SERVICES[0], vec![]);
+    let (now, unreadable) = (broker.cluster(Cluster::timestamp), ErrorCode::UnknownServerError);
+    batches::assert_refusals_are_those_of_kafka(&broker.address, "t", now, unreadable);
+}
+
+#[test]
+fn the_simulator_finds_offsets_by_time() {
+    let broker = start(SERVICES[0], vec![]);
+    batches::assert_offsets_are_found_by_time(
+        &broker.address,
+        "t",
+        broker.cluster(Cluster::timestamp),
+    );
 }
