@@ -61,7 +61,7 @@ part_style() {
     done
     rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
     git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
-    ruff check -q --no-cache firmware/qemu tools/conformance/clients/gateway
+    ruff check -q --no-cache firmware/qemu tools/conformance/clients/{gateway,server}
     ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,replay,clients/gateway/trials} tools/released firmware/gateway/tests
     test -z "$(gofmt -l tools/conformance/{tls,other-brokers,clients/franz-go/gateway,clients/gateway})"
     go vet tools/conformance/tls/front.go
@@ -483,11 +483,12 @@ part_torture() {
     tools/simulation/torture --seconds "${TORTURE_SECONDS:-60}"
 }
 
-# Other people's clients work on the simulated cluster. The simulator also responds like a real broker, whose recorded responses
-# the part `broker` checks.
+# Other people's clients work on the simulated cluster and on the example `server`. The simulator also responds like a real
+# broker, whose recorded responses the part `broker` checks.
 part_sim() {
     tools/scripts/select-tests cargo test --workspace --all-features --test simulator -- probes::
     tools/conformance/clients/test
+    tools/conformance/clients/server/test
     # The demo runs to its end.
     build_programs
     "$CARGO_TARGET_DIR/debug/examples/demo" | grep 'the device obeys "cool"'

@@ -10,3 +10,8 @@ go build -C tools/conformance/clients/franz-go -o "$dir/franz-go" .
 go build -C tools/conformance/clients/franz-go -o "$dir/franz-go-gateway" ./gateway
 classes=$(tools/scripts/cluster classpath 4.4.0)
 javac -Xlint:all,-path,-classfile -Werror -cp "$classes" -d "$dir/java" tools/conformance/clients/{.,gateway}/*.java
+
+# This needs npm, so only the tests that run kafkajs call it.
+install_kafkajs() {
+    npm install --silent --no-audit --no-fund --no-package-lock --prefix "$dir/node" kafkajs@2.2.4
+}

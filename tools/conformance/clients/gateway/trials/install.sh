@@ -7,7 +7,7 @@ pip=("$dir/python/bin/pip" -q --disable-pip-version-check install)
 "${pip[@]}" aiokafka==0.15.0
 # This release has wheels up to Python 3.11. They have the librdkafka that the trial needs, which a build from source would lack.
 [ -d "$dir/librdkafka-2.2" ] || "${pip[@]}" --only-binary :all: --target "$dir/librdkafka-2.2" confluent-kafka==2.2.0
-npm install --silent --no-audit --no-fund --no-package-lock --prefix "$dir/node" kafkajs@2.2.4
+install_kafkajs
 go build -C $programs -o "$dir/trials/" ./...
 for version in 3.9.2 4.4.0; do
     javac -Xlint:all,-path,-classfile -Werror -cp "$(tools/scripts/cluster classpath $version)" \
