@@ -10,7 +10,7 @@ mod leader;
 use kafka_codec::api::constants::IsolationLevel;
 use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchTopic};
 use kafka_codec::record::PartitionReader;
-use kafka_codec::{Connection, compose};
+use kafka_codec::{Connection, ErrorCode, compose};
 use std::error::Error;
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -51,8 +51,11 @@ fn consume(
             topics: [compose!(FetchTopic { topic, partitions })],
         });
         let response = kafka.call(&request)?;
+        // A response with records can have a throttle time too.
+        leader::wait_for_quota(response.throttle_time_ms.try_into().unwrap_or(0));
         let partition = match response.only() {
             Ok(partition) => partition,
+            Err(ErrorCode::ThrottlingQuotaExceeded) => continue,
             // The partition may have a new leader, so the caller finds the leader again.
             Err(error) if error.is_retriable() => {
                 std::thread::sleep(leader::PAUSE);

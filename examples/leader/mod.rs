@@ -57,5 +57,14 @@ pub(crate) fn find(
 
 /// Waits before the retry after an error, for at least the time that a quota demands.
 pub(crate) fn wait<E>(error: &io::Error<E>) {
-    sleep(PAUSE.max(Duration::from_millis(error.throttle_time_ms().into())));
+    wait_for_quota(error.throttle_time_ms());
+    sleep(PAUSE);
+}
+
+/// Reports a throttle time on standard error, and waits for its end. Does nothing for 0.
+pub(crate) fn wait_for_quota(time_ms: u32) {
+    if time_ms > 0 {
+        eprintln!("a quota is exceeded: waiting for {time_ms} ms");
+        sleep(Duration::from_millis(time_ms.into()));
+    }
 }

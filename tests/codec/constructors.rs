@@ -80,3 +80,27 @@ fn the_only_partition_is_returned_unless_there_is_an_error() {
     let empty = ProduceResponse { responses: Array::EMPTY, ..Default::default() };
     assert_eq!(empty.only().err(), missing);
 }
+
+#[test]
+fn only_blames_a_quota_for_a_throttled_fetch_without_the_partition() {
+    let only = |error_code, responses: &[FetchableTopicResponse<'_>]| {
+        let (responses, throttle_time_ms) = (Array::Items(responses), 1);
+        let response =
+            FetchResponse { throttle_time_ms, error_code, responses, ..Default::default() };
+        response.only().map(drop)
+    };
+    let throttled = Err(ErrorCode::ThrottlingQuotaExceeded);
+    assert_eq!(only(0, &[]), throttled);
+    assert_eq!(only(0, &[FetchableTopicResponse::default()]), throttled);
+
+    // The throttle time hides neither an error nor a result.
+    assert_eq!(only(70, &[]), Err(ErrorCode::FetchSessionIdNotFound));
+    for (error_code, expected) in [(0, Ok(())), (3, Err(ErrorCode::UnknownTopicOrPartition))] {
+        let partitions = [PartitionData { error_code, ..Default::default() }];
+        let partitions = (&partitions).into();
+        assert_eq!(
+            only(0, &[FetchableTopicResponse { partitions, ..Default::default() }]),
+            expected
+        );
+    }
+}

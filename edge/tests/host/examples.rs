@@ -179,6 +179,30 @@ fn the_codecs_example_names_a_missing_topic() {
     assert!(errors.contains("UNKNOWN_TOPIC_OR_PARTITION"), "{errors}");
 }
 
+#[test]
+fn the_codecs_consumers_report_a_quota_and_keep_their_connection() {
+    for name in ["read_records", "consume_in_pieces"] {
+        let (broker, directory) = (Broker::start(), tempfile::tempdir().unwrap());
+        // The batch is above ten seconds of the quota, so each response is empty.
+        broker.cluster(|cluster| {
+            cluster.create_topic("lines", 1);
+            cluster.append("lines", 0, None, &[b'x'; 350]);
+            cluster.set_fetch_quota(Some(40));
+        });
+        let [output, errors] = ["output", "errors"].map(|name| directory.path().join(name));
+        let mut command = Command::new(path_of(name));
+        command.args([&broker.address, "lines"]);
+        command.stdout(File::create(&output).unwrap()).stderr(File::create(errors).unwrap());
+        let mut run = Forward { process: command.spawn().unwrap(), directory: directory.path() };
+        // The first connection finds the leader.
+        wait_until(|| run.errors().contains("a quota is exceeded") || broker.connections() > 2);
+        broker.cluster(|cluster| cluster.set_fetch_quota(None));
+        assert!(run.finish(), "{name}: {}", run.errors());
+        assert_eq!(broker.connections(), 2, "{name}");
+        assert_eq!(fs::read_to_string(output).unwrap(), format!("0 {}\n", "x".repeat(350)));
+    }
+}
+
 fn without_topics() -> Broker {
     Broker::with(kafka_sim::Settings { creates_topics: false, ..Default::default() })
 }
