@@ -134,6 +134,8 @@ harmful_defaults! {
     super::describe_acls::DescribeAclsRequest<'_> {
         resource_type_filter: "to a `ResourceType`, such as `TOPIC`", "brokers close the connection for the default of 0";
         resource_name_filter: "to a name, or to `None` for all resources", "the default, an empty name, matches no ACL";
+        pattern_type_filter: "to a `PatternType`, such as `ANY` (1), or to `LITERAL` (3) in version 0, which lacks it",
+            "the default matches only literal ACLs, so prefixed ones are not listed";
         principal_filter: "to a principal, or to `None` for all principals", "the default, an empty name, matches no ACL";
         host_filter: "to a host, or to `None` for all hosts", "the default, an empty name, matches no ACL";
         operation: "to an `AclOperation`, such as `READ`", "brokers close the connection for the default of 0";
@@ -142,6 +144,8 @@ harmful_defaults! {
     super::delete_acls::DeleteAclsFilter<'_> {
         resource_type_filter: "to a `ResourceType`, such as `TOPIC`", "brokers close the connection for the default of 0";
         resource_name_filter: "to a name, or to `None` for all resources", "the default, an empty name, matches no ACL";
+        pattern_type_filter: "to a `PatternType`, such as `ANY` (1), or to `LITERAL` (3) in version 0, which lacks it",
+            "the default matches only literal ACLs, so prefixed ones stay in force";
         principal_filter: "to a principal, or to `None` for all principals", "the default, an empty name, matches no ACL";
         host_filter: "to a host, or to `None` for all hosts", "the default, an empty name, matches no ACL";
         operation: "to an `AclOperation`, such as `READ`", "brokers close the connection for the default of 0";

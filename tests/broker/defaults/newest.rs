@@ -51,12 +51,15 @@ fn acls_need_each_of_their_fields() {
         [without!(acl, host), acl].map(create),
         [Some(ErrorCode::InvalidRequest.code()), Some(0)]
     );
+    let prefixed = AclCreation { resource_pattern_type: PatternType::PREFIXED, ..acl };
+    assert_eq!(create(prefixed), Some(0));
 
     macro_rules! check_filter {
-        ($name:ident, $send:ident) => {
+        ($name:ident, $send:ident, $rest:literal) => {
             let filter = $name {
                 resource_type_filter: acl.resource_type,
                 resource_name_filter: Some(acl.resource_name),
+                pattern_type_filter: PatternType::ANY,
                 principal_filter: None,
                 host_filter: None,
                 operation: acl.operation,
@@ -75,11 +78,13 @@ fn acls_need_each_of_their_fields() {
                 without!(filter, host_filter),
             ];
             assert_eq!(empty.map($send), [Some(0); 3]);
-            wait_until(|| $send(filter) == Some(1));
+            wait_until(|| $send(without!(filter, pattern_type_filter)) == Some(1));
+            wait_until(|| $send(filter) == Some($rest));
         };
     }
-    check_filter!(DescribeAclsRequest, describe);
-    check_filter!(DeleteAclsFilter, delete);
+    check_filter!(DescribeAclsRequest, describe, 2);
+    // The default has deleted only the literal ACL, so the prefixed one is left.
+    check_filter!(DeleteAclsFilter, delete, 1);
 }
 
 #[test]

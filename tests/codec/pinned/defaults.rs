@@ -2,6 +2,7 @@
 
 use super::mistakes::{library, messages_with};
 use kafka_codec::api::{api_versions::*, join_group::*, share_fetch::*, sync_group::*};
+use kafka_codec::api::{constants::*, delete_acls::*, describe_acls::*};
 use kafka_codec::{Pinned, compose};
 
 /// Compiles statements, and returns the fields about which the compiler warns, in order.
@@ -28,6 +29,19 @@ fn each_field_that_is_left_out_has_its_own_warning() {
         fields,
         ["acks", "timeout_ms", "timeout_ms", "replica_id", "partition_max_bytes", "batch_size"]
     );
+}
+
+#[test]
+fn filters_of_acls_need_a_pattern_type() {
+    for name in ["describe_acls::DescribeAclsRequest", "delete_acls::DeleteAclsFilter"] {
+        let fields = warned_fields(&format!(
+            "_ = compose!(kafka_codec::api::{name} {{
+                resource_type_filter: 1, resource_name_filter: None, principal_filter: None, host_filter: None,
+                operation: 1, permission_type: 1,
+            }});"
+        ));
+        assert_eq!(fields, ["pattern_type_filter"], "{name}");
+    }
 }
 
 #[test]
@@ -68,4 +82,21 @@ fn the_advice_holds_in_versions_that_lack_the_field() {
     });
     encode!(SyncGroupRequest { protocol_type: Some("consumer"), protocol_name: Some("range") });
     encode!(ShareFetchRequest { max_records: 0, batch_size: 0 });
+
+    macro_rules! filter {
+        ($name:ident) => {
+            compose!($name {
+                resource_type_filter: ResourceType::ANY,
+                resource_name_filter: None,
+                pattern_type_filter: PatternType::LITERAL,
+                principal_filter: None,
+                host_filter: None,
+                operation: AclOperation::ANY,
+                permission_type: AclPermissionType::ANY,
+            })
+        };
+    }
+    let describe = Pinned::<DescribeAclsRequest<'_>, 0>::NEWEST;
+    describe.encode(filter!(DescribeAclsRequest), &mut [0; 100]).unwrap();
+    encode!(DeleteAclsRequest { filters: [filter!(DeleteAclsFilter)] });
 }
