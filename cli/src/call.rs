@@ -1,5 +1,7 @@
 //! `call`: sends a request to a broker, and prints the response.
 
+mod warnings;
+
 use crate::broker::{Broker, Options};
 use crate::decode::{self, Form, Output};
 use crate::errors;
@@ -17,6 +19,9 @@ use std::process::ExitCode;
 ///
 /// The request is the JSON of its body, in the form that `decode --as json` prints. Missing fields get their defaults,
 /// and missing lists of topics or settings mean all of them: `call localhost:9092 Metadata` lists all topics.
+///
+/// A warning on standard error names each missing field whose default does harm, and records without a timestamp. The
+/// request is sent unchanged. To end the warning about a field, set it, even to its default.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Args {
     /// Address of the broker, such as `localhost:9092`
@@ -58,13 +63,17 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     };
     let version = args.version.map_or_else(|| broker.version_for(request, parse), Ok)?;
     let body = parse(version)?;
+    let screen = args.output.view.screen();
+    // These come first, since the broker may close the connection or never respond.
+    for warning in warnings::find(request, version, &body) {
+        warn(&screen.wrap(warning));
+    }
     let Some((version, bytes)) = broker.call(request, version, &body)? else {
         warn("sent; brokers do not answer this request\n");
         return Ok(ExitCode::SUCCESS);
     };
     let target =
         Target { body: Some(response.name()), version: Some(version), ..Target::default() };
-    let screen = args.output.view.screen();
     let mut out = Out::paged(None);
     let result = decode::message(&args.output, Form::Json, target, &bytes, &screen, &mut out);
     let result = result.and_then(|fault| {

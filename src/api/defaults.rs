@@ -1,4 +1,4 @@
-//! The fields about which `compose!` warns if a program leaves them out.
+//! The fields about which `compose!` and the inspector's `call` warn if a request leaves them out.
 //!
 //! A field is listed if its default loses or hides data, or makes the request fail or do nothing. The tests in tests/broker
 //! show that for each one on a real broker. Two kinds of fields are not listed:
@@ -8,28 +8,37 @@
 //! - The names, ids, lists and bytes that a request is about, such as a `group_id`. Nobody expects a default for those, unless
 //!   the field is an `Option`, whose default in Kafka is usually empty instead of `None`.
 //!
-//! The macro does not know the version of a request, so each advice has to hold in all of them.
+//! The macro does not know the version of a request, so each advice has to hold in all of them. The inspector rewrites `None`,
+//! the names of fields, and numbers for JSON, which has no expressions or constants. So a constant is followed by its value.
 
 use crate::pinned::defaults::{CHECKED_FIELDS, ComposedField};
+#[cfg(feature = "inspect")]
+use crate::schema::FieldId;
 
 macro_rules! harmful_defaults {
-    ($($name:ty { $($field:ident: $advice:literal, $reason:literal;)+ })+) => { $($(
-        const _: () = {
-            const INDEX: u8 = <$name>::$field.id().index();
-            assert!(INDEX < CHECKED_FIELDS);
+    ($($name:ty { $($field:ident: $advice:literal, $reason:literal;)+ })+) => {
+        /// The listed fields for the inspector, each with the text that follows its name in a warning.
+        #[cfg(feature = "inspect")]
+        pub const HARMFUL_DEFAULTS: &[(FieldId, &str)] = &[$($((<$name>::$field.id(), concat!($advice, ": ", $reason)),)+)+];
 
-            pub struct Omitted {
-                #[deprecated = concat!("set `", stringify!($field), "` ", $advice, ": ", $reason)]
-                pub harmful_default: (),
-            }
+        $($(
+            const _: () = {
+                const INDEX: u8 = <$name>::$field.id().index();
+                assert!(INDEX < CHECKED_FIELDS);
 
-            impl ComposedField<$name, INDEX, false> {
-                /// Carries the warning.
-                #[allow(deprecated, reason = "the warning is for `compose!`")]
-                pub const VERDICT: Omitted = Omitted { harmful_default: () };
-            }
-        };
-    )+)+ };
+                pub struct Omitted {
+                    #[deprecated = concat!("set `", stringify!($field), "` ", $advice, ": ", $reason)]
+                    pub harmful_default: (),
+                }
+
+                impl ComposedField<$name, INDEX, false> {
+                    /// Carries the warning.
+                    #[allow(deprecated, reason = "the warning is for `compose!`")]
+                    pub const VERDICT: Omitted = Omitted { harmful_default: () };
+                }
+            };
+        )+)+
+    };
 }
 
 harmful_defaults! {
@@ -49,7 +58,7 @@ harmful_defaults! {
 
     // Consumers
     super::fetch::FetchPartition<'_> {
-        partition_max_bytes: "to a size such as 1 << 20",
+        partition_max_bytes: "to a size such as 1_048_576",
             "with the default of 0, one partition returns one batch, and the others look empty";
     }
     super::list_offsets::ListOffsetsRequest<'_> {
@@ -109,13 +118,13 @@ harmful_defaults! {
 
     // Configurations and quotas
     super::describe_configs::DescribeConfigsResource<'_> {
-        resource_type: "to a `ConfigResource`, such as `TOPIC`", "brokers refuse the default of 0";
+        resource_type: "to a `ConfigResource`, such as `TOPIC` (2)", "brokers refuse the default of 0";
     }
     super::alter_configs::AlterConfigsResource<'_> {
-        resource_type: "to a `ConfigResource`, such as `TOPIC`", "brokers refuse the default of 0";
+        resource_type: "to a `ConfigResource`, such as `TOPIC` (2)", "brokers refuse the default of 0";
     }
     super::incremental_alter_configs::AlterConfigsResource<'_> {
-        resource_type: "to a `ConfigResource`, such as `TOPIC`", "brokers refuse the default of 0";
+        resource_type: "to a `ConfigResource`, such as `TOPIC` (2)", "brokers refuse the default of 0";
     }
     super::describe_client_quotas::ComponentData<'_> {
         r#match: "to a name if `match_type` is 0, or else to `None`", "the default, an empty name, matches nothing or is refused";
@@ -126,37 +135,37 @@ harmful_defaults! {
 
     // Security
     super::create_acls::AclCreation<'_> {
-        resource_type: "to a `ResourceType`, such as `TOPIC`", "brokers close the connection for the default of 0";
+        resource_type: "to a `ResourceType`, such as `TOPIC` (2)", "brokers close the connection for the default of 0";
         host: "to an address, or to \"*\" for all hosts", "brokers refuse the default, an empty host";
-        operation: "to an `AclOperation`, such as `READ`", "brokers close the connection for the default of 0";
-        permission_type: "to an `AclPermissionType`, such as `ALLOW`", "brokers close the connection for the default of 0";
+        operation: "to an `AclOperation`, such as `READ` (3)", "brokers close the connection for the default of 0";
+        permission_type: "to an `AclPermissionType`, such as `ALLOW` (3)", "brokers close the connection for the default of 0";
     }
     super::describe_acls::DescribeAclsRequest<'_> {
-        resource_type_filter: "to a `ResourceType`, such as `TOPIC`", "brokers close the connection for the default of 0";
+        resource_type_filter: "to a `ResourceType`, such as `TOPIC` (2)", "brokers close the connection for the default of 0";
         resource_name_filter: "to a name, or to `None` for all resources", "the default, an empty name, matches no ACL";
         pattern_type_filter: "to a `PatternType`, such as `ANY` (1), or to `LITERAL` (3) in version 0, which lacks it",
             "the default matches only literal ACLs, so prefixed ones are not listed";
         principal_filter: "to a principal, or to `None` for all principals", "the default, an empty name, matches no ACL";
         host_filter: "to a host, or to `None` for all hosts", "the default, an empty name, matches no ACL";
-        operation: "to an `AclOperation`, such as `READ`", "brokers close the connection for the default of 0";
-        permission_type: "to an `AclPermissionType`, such as `ALLOW`", "brokers close the connection for the default of 0";
+        operation: "to an `AclOperation`, such as `READ` (3)", "brokers close the connection for the default of 0";
+        permission_type: "to an `AclPermissionType`, such as `ALLOW` (3)", "brokers close the connection for the default of 0";
     }
     super::delete_acls::DeleteAclsFilter<'_> {
-        resource_type_filter: "to a `ResourceType`, such as `TOPIC`", "brokers close the connection for the default of 0";
+        resource_type_filter: "to a `ResourceType`, such as `TOPIC` (2)", "brokers close the connection for the default of 0";
         resource_name_filter: "to a name, or to `None` for all resources", "the default, an empty name, matches no ACL";
         pattern_type_filter: "to a `PatternType`, such as `ANY` (1), or to `LITERAL` (3) in version 0, which lacks it",
             "the default matches only literal ACLs, so prefixed ones stay in force";
         principal_filter: "to a principal, or to `None` for all principals", "the default, an empty name, matches no ACL";
         host_filter: "to a host, or to `None` for all hosts", "the default, an empty name, matches no ACL";
-        operation: "to an `AclOperation`, such as `READ`", "brokers close the connection for the default of 0";
-        permission_type: "to an `AclPermissionType`, such as `ALLOW`", "brokers close the connection for the default of 0";
+        operation: "to an `AclOperation`, such as `READ` (3)", "brokers close the connection for the default of 0";
+        permission_type: "to an `AclPermissionType`, such as `ALLOW` (3)", "brokers close the connection for the default of 0";
     }
     super::alter_user_scram_credentials::ScramCredentialUpsertion<'_> {
-        mechanism: "to a `ScramMechanism`", "brokers refuse the default of 0";
+        mechanism: "to a `ScramMechanism`, such as `SCRAM_SHA_256` (1)", "brokers refuse the default of 0";
         iterations: "to those of `salted_password`, at least 4_096", "brokers refuse the default of 0";
     }
     super::alter_user_scram_credentials::ScramCredentialDeletion<'_> {
-        mechanism: "to a `ScramMechanism`", "brokers refuse the default of 0";
+        mechanism: "to a `ScramMechanism`, such as `SCRAM_SHA_256` (1)", "brokers refuse the default of 0";
     }
     super::describe_delegation_token::DescribeDelegationTokenRequest<'_> {
         owners: "to a list, or to `None` for all", "the default, an empty list, returns no tokens";

@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 use std::io::{self, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 use test_support::refusals::malformed;
 
 /// Starts a broker, and returns its address.
@@ -50,6 +50,11 @@ fn call(address: &str, api: &str, version: &str, body: &Json) -> Json {
     serde_json::from_str(&shown.out).expect("JSON")
 }
 
+/// Returns the present time, as the timestamp of a record.
+pub(super) fn now() -> u64 {
+    UNIX_EPOCH.elapsed().expect("a clock").as_millis() as u64
+}
+
 #[test]
 fn records_go_to_a_broker_and_come_back() {
     let address = broker(&[]);
@@ -58,7 +63,10 @@ fn records_go_to_a_broker_and_come_back() {
     let shown = run(&["call", &address, "Metadata"], b"");
     assert!(shown.out.contains("\"name\": \"t\""), "{} {}", shown.out, shown.err);
 
-    let records = json!([{ "key": "k", "value": "one" }, { "value": "two" }]);
+    let records = json!([
+        { "timestamp": now(), "key": "k", "value": "one" },
+        { "timestamp": now(), "value": "two" },
+    ]);
     let partition = json!({ "index": 0, "records": records });
     let topic = json!({ "name": "t", "partitionData": [partition] });
     let produced = call(
@@ -88,8 +96,8 @@ fn the_version_is_the_newest_that_has_the_name_of_the_topic() {
     call(&address, "CreateTopics", "5", &topics);
     let call = |api, body: Json| run(&["call", &address, api, "-"], body.to_string().as_bytes());
 
-    let topic =
-        json!({ "name": "t", "partitionData": [{ "records": [{ "value": "x".repeat(9_000) }] }] });
+    let record = json!({ "timestamp": now(), "value": "x".repeat(9_000) });
+    let topic = json!({ "name": "t", "partitionData": [{ "records": [record] }] });
     let shown = call("Produce", json!({ "acks": -1, "timeoutMs": 1000, "topicData": [topic] }));
     assert_eq!((shown.code, &*shown.err), (Some(0), ""));
     let topic = json!({ "topic": "t", "partitions": [{ "partitionMaxBytes": 10_000 }] });

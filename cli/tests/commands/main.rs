@@ -14,6 +14,7 @@ mod show;
 mod terminal;
 #[cfg(all(feature = "tls", target_os = "linux"))]
 mod tls;
+mod warnings;
 
 use serde_json::Value as Json;
 use std::io::Write as _;

@@ -65,6 +65,7 @@ fn examples_in_the_readme_are_real() {
         let (command, expected) = lines.split_at(start);
         let command = command.join("\n");
         let shown = run_on_terminal(80, &command.replace("localhost:9092", &address));
+        assert!(!shown.contains("warning: set"), "{command}\n{shown}");
         let mut rest = shown.as_str();
         for (index, part) in expected.split(|line| *line == "...").enumerate() {
             let part: String = part.iter().map(|line| format!("{line}\n")).collect();
