@@ -2,6 +2,7 @@
 
 use super::*;
 use kafka_edge::Start;
+use kafka_sim::Service;
 
 const MISSED: &str = "Missed { records: 0 }";
 
@@ -81,6 +82,31 @@ fn a_truncated_log_is_reported_and_read_from_where_it_diverges() {
         });
         assert_eq!(values, [MISSED, "2", "3", "4"], "{kept:?}");
         assert!(causes.contains(&Cause::LogTruncated), "{kept:?}: {causes:?}");
+    }
+}
+
+#[test]
+fn a_log_that_shrinks_and_grows_past_the_position_is_noticed_only_with_leader_epochs() {
+    for (service, has_epochs) in [
+        (None, true),
+        (Some(Service::Redpanda), true),
+        (Some(Service::WarpStream), true),
+        (Some(Service::Kafka2_1), true),
+        (Some(Service::EventHubs), false),
+    ] {
+        let cluster = cluster(3);
+        service.into_iter().for_each(|service| cluster.imitate(service));
+        cluster.create_topic("commands", 1);
+        append(&cluster, "commands", "a b c");
+        let mut rig = Rig::new(&cluster, OPTIONS);
+        let mut commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
+        assert_eq!(rig.read(&mut commands, 3, MINUTE), ["a", "b", "c"]);
+
+        // The client does not run in between, so its offset is never out of range.
+        cluster.elect_unclean("commands", 0, 1);
+        append(&cluster, "commands", "2 3 4 5");
+        let expected: &[_] = if has_epochs { &[MISSED, "2", "3", "4", "5"] } else { &["4", "5"] };
+        assert_eq!(rig.read(&mut commands, 6, 2 * MINUTE), expected, "{service:?}");
     }
 }
 
