@@ -4,6 +4,7 @@
 mod client;
 mod forgeries;
 mod handshakes;
+mod interruptions;
 mod keys;
 mod matrix;
 mod openssl;

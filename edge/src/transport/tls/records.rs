@@ -28,6 +28,9 @@ pub(super) struct Records<'a, T> {
     remaining: usize,
     /// `true` once the first header is complete.
     has_begun: bool,
+    /// `true` during a read within a record, and so after one that has failed or was cancelled. `embedded-tls` then forgets the
+    /// header, and would take the record's unchecked content for the next one.
+    is_torn: bool,
     last: &'a LastRecord,
 }
 
@@ -49,7 +52,8 @@ impl LastRecord {
 impl<'a, T> Records<'a, T> {
     pub(super) fn new(transport: T, last: &'a LastRecord) -> Self {
         last.0.store(false, Ordering::Relaxed);
-        Self { transport, header: heapless::Vec::new(), remaining: 0, has_begun: false, last }
+        let header = heapless::Vec::new();
+        Self { transport, header, remaining: 0, has_begun: false, is_torn: false, last }
     }
 
     fn check(&mut self, mut bytes: &[u8]) -> Result<(), ErrorKind> {
@@ -81,7 +85,13 @@ impl<T> ErrorType for Records<'_, T> {
 
 impl<T: Read> Read for Records<'_, T> {
     async fn read(&mut self, buffer: &mut [u8]) -> Result<usize, ErrorKind> {
-        match self.transport.read(buffer).await.map_err(kind_of) {
+        if self.is_torn {
+            return Err(ErrorKind::ConnectionAborted);
+        }
+        self.is_torn = self.remaining > 0 || !self.header.is_empty();
+        let result = self.transport.read(buffer).await.map_err(kind_of);
+        self.is_torn &= result.is_err();
+        match result {
             Ok(0) if !self.has_begun => Err(NO_HANDSHAKE),
             Err(kind) if !self.has_begun && is_closed(kind) => Err(NO_HANDSHAKE),
             Ok(len) => self.check(buffer.get(..len).unwrap_or_default()).map(|()| len),

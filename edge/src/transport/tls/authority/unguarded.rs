@@ -17,6 +17,9 @@ impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R> {
     ///
     /// This deprecation concerns only the `Tls` for devices. `kafka_edge::host::Tls::new` is safe to use.
     ///
+    /// Its connections are those of `embedded-tls`, which reuse a nonce if they are written to after a write or flush has failed
+    /// or was cancelled. A [`Runner`](crate::Runner) never does that.
+    ///
     /// # Panics
     /// The connector and its connections panic at certain records, which anyone on the network path can forge.
     #[deprecated(
