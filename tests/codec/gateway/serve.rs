@@ -8,6 +8,7 @@ mod routing;
 mod search;
 mod slow_link;
 mod world;
+mod writes;
 
 use super::link::frames;
 use super::*;

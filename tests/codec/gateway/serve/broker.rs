@@ -2,6 +2,7 @@
 //! is on its way when it is dropped, hides the errors of writes, and does not survive a cancelled read within a response.
 
 use super::world::World;
+use super::writes::Fault;
 use super::{encode, frames, java, with_size};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use kafka_codec::api::*;
@@ -53,6 +54,8 @@ pub(super) struct Cluster {
     pub(super) lacks_shutdown: bool,
     /// `true` if the transport can be written to while a response is due.
     pub(super) survives_cancelled_reads: bool,
+    /// The fault of each new connection.
+    pub(super) fault: Fault,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -188,6 +191,7 @@ pub(super) struct Connection<'w> {
     /// `true` if a read that needs all its bytes has begun and not ended.
     is_torn: bool,
     has_responded: bool,
+    fault: Fault,
 }
 
 impl<'w> Connection<'w> {
@@ -212,6 +216,7 @@ impl<'w> Connection<'w> {
             end_at: None,
             is_torn: false,
             has_responded: false,
+            fault: world.cluster().fault,
         })
     }
 
@@ -366,6 +371,7 @@ impl Write for Connection<'_> {
             unread < 1_000 || self.world.cluster().survives_cancelled_reads,
             "a broker does not read while it writes a large response"
         );
+        self.fault.call().await?;
         let rate = self.world.cluster().rate;
         let len = bytes.len().min(rate.unwrap_or(13));
         self.unflushed.extend(&bytes[..len]);
@@ -380,6 +386,7 @@ impl Write for Connection<'_> {
     }
 
     async fn flush(&mut self) -> Result<(), ErrorKind> {
+        self.fault.call().await?;
         let bytes = std::mem::take(&mut self.unflushed);
         let segment_len = self.world.cluster().queue_rate.map_or(usize::MAX, |_| 100);
         for segment in bytes.chunks(segment_len) {

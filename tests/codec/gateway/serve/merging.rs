@@ -182,6 +182,16 @@ fn at_most_32_kb_follow_a_response_that_can_be_long() {
 }
 
 #[test]
+fn the_broker_gets_nothing_after_a_write_that_does_not_finish() {
+    for (fault, kind) in super::writes::faults(40) {
+        let world = world();
+        world.cluster().fault = fault;
+        let (end, _) = merge(&world, (0..10).map(|index| (50 * index, record(1))));
+        assert_eq!(end, End::Broker(kind));
+    }
+}
+
+#[test]
 fn further_requests_give_a_silent_broker_no_more_time() {
     let world = world();
     world.cluster().delay_ms = 1_000_000;

@@ -1,6 +1,7 @@
 //! A site with a virtual clock, and its clients.
 
 use super::broker::{Cluster, Connection};
+use super::writes::Fault;
 use super::{End, filtered, frames, gateway};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use kafka_codec::gateway::{Brokers, Site, Timeouts, Upstream};
@@ -41,6 +42,7 @@ pub(super) struct Client {
     stays: bool,
     /// The error of each write to it. With `TimedOut`, writes wait for ever.
     pub(super) write_error: Option<ErrorKind>,
+    pub(super) fault: Fault,
 }
 
 pub(super) struct Served {
@@ -257,6 +259,7 @@ impl Read for Socket<'_> {
 
 impl Write for Socket<'_> {
     async fn write(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
+        self.script.fault.call().await?;
         match self.script.write_error {
             Some(ErrorKind::TimedOut) => pending().await,
             Some(kind) => Err(kind),
@@ -269,6 +272,7 @@ impl Write for Socket<'_> {
     }
 
     async fn flush(&mut self) -> Result<(), ErrorKind> {
+        self.script.fault.call().await?;
         self.received.append(&mut self.unflushed);
         self.response_ms.resize(frames(&self.received).len(), self.world.now_ms() - self.start);
         Ok(())
