@@ -1,5 +1,5 @@
 //! Joins the tutorial's programs in `tutorial.rs`, and the functions that users have copied from an earlier guide in `guide.rs`.
-//! Each is a module with the name of its first function. The modules whose names begin with `async_` have the async forms.
+//! Each is a module with the name of its first async function. The modules whose names begin with `async_` have the async forms.
 
 use std::{env, fs, io, path::Path};
 
@@ -12,9 +12,12 @@ fn main() -> io::Result<()> {
     let directory = env::var_os("OUT_DIR").expect("Cargo sets it");
     let page = fs::read_to_string(TUTORIAL)?;
     let mut tutorial = String::new();
-    for block in page.split("```").filter_map(|block| block.strip_prefix("rust\n")) {
+    for block in page.split("```").skip(1).step_by(2) {
+        // The codec's doctests ignore a program that needs another crate of the workspace.
+        let Some(("rust" | "rust,ignore", block)) = block.split_once('\n') else { continue };
         let name = word_after(block, "pub async fn ").expect("each program has a function");
-        tutorial += &format!("pub mod {name} {{\n{block}}}\n");
+        let import = if block.contains(" log_in(") { "use super::log_in::log_in;\n" } else { "" };
+        tutorial += &format!("pub mod {name} {{\n{import}{block}}}\n");
     }
     fs::write(Path::new(&directory).join("tutorial.rs"), tutorial)?;
 

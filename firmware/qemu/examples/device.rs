@@ -39,11 +39,19 @@ struct Device<'d> {
     saved_offset: Cell<i64>,
 }
 
-impl<'d> Board for Device<'d> {
+impl Board for Device<'_> {
     type Error = tcp::Error;
-    type Socket = TcpConnection<'d, SOCKETS, TCP_OUT, TCP_IN>;
+    type Network = ();
+    type Socket<'a>
+        = TcpConnection<'a, SOCKETS, TCP_OUT, TCP_IN>
+    where
+        Self: 'a;
 
-    async fn connect(&self, leader: Option<&Leader>) -> Result<Self::Socket, Error<tcp::Error>> {
+    async fn connect<'a>(
+        &'a self,
+        (): &'a mut (),
+        leader: Option<&'a Leader>,
+    ) -> Result<Self::Socket<'a>, Error<tcp::Error>> {
         let (host, port) = leader.map_or(self.bootstrap, |leader| (&leader.host, leader.port));
         let address = self.dns.get_host_by_name(host, AddrType::IPv4).await;
         let address = address.or(Err(Error::Io(tcp::Error::ConnectionReset)))?;
@@ -112,7 +120,7 @@ async fn main(spawner: Spawner) {
         delivered: Cell::new(0),
         saved_offset: Cell::new(ListOffsetsTimestamp::EARLIEST),
     };
-    let jobs = select(run(&device, Job::SendReadings), run(&device, Job::ObeyCommands));
+    let jobs = select(run(&device, (), Job::SendReadings), run(&device, (), Job::ObeyCommands));
     let (Either::First(error) | Either::Second(error)) = jobs.await;
     println!("gave up after: {error}");
     process::exit(1)

@@ -1,10 +1,12 @@
 //! The tutorial's device, as it is printed, on kafka-sim. It skips and reorders no committed command, and each offset that it
 //! gets holds its reading.
 
+use crate::link::Link;
 use crate::simulated::{Socket, World};
 use crate::tutorial::log_in::log_in;
 use crate::tutorial::run::{Board, Job, TIMEOUT_MS, run};
 use embassy_futures::select::{Either3, select3};
+use embedded_io::ErrorKind;
 use fastrand::Rng;
 use kafka_codec::api::constants::ListOffsetsTimestamp;
 use kafka_codec::record::{ControlType, Record, hash_key};
@@ -36,11 +38,19 @@ fn reading(number: usize) -> Vec<u8> {
     format!("{number:370}").into_bytes()
 }
 
-impl<'w> Board for Device<'w> {
+impl Board for Device<'_> {
     type Error = io::Error;
-    type Socket = Socket<'w>;
+    type Network = ();
+    type Socket<'a>
+        = Socket<'a>
+    where
+        Self: 'a;
 
-    async fn connect(&self, leader: Option<&Leader>) -> Result<Socket<'w>, Error<io::Error>> {
+    async fn connect<'a>(
+        &'a self,
+        (): &'a mut (),
+        leader: Option<&'a Leader>,
+    ) -> Result<Socket<'a>, Error<io::Error>> {
         let brokers = self.world.cluster.brokers();
         let address = match leader {
             Some(leader) => format!("{}:{}", leader.host, leader.port),
@@ -117,10 +127,9 @@ impl<'w> Device<'w> {
                 self.world.sleep(1_000).await;
             }
         };
-        match self
-            .world
-            .run(time, select3(run(self, Job::SendReadings), run(self, Job::ObeyCommands), done))
-        {
+        let jobs =
+            select3(run(self, (), Job::SendReadings), run(self, (), Job::ObeyCommands), done);
+        match self.world.run(time, jobs) {
             Some(Either3::First(error) | Either3::Second(error)) => Err(error),
             _ => Ok(()),
         }
@@ -280,4 +289,49 @@ fn the_device_logs_in_and_gives_up_with_a_wrong_password() {
     let device = Device { password: Some("secret"), ..Device::new(world, 0) };
     device.boot(DAY).unwrap();
     assert_eq!(device.check(), 0);
+}
+
+/// A board that can move between threads, and never does anything.
+struct Idle;
+
+impl Board for Idle {
+    type Error = ErrorKind;
+    type Network = Link;
+    type Socket<'a> = &'a mut Link;
+
+    async fn connect<'a>(
+        &'a self,
+        link: &'a mut Link,
+        _: Option<&'a Leader>,
+    ) -> Result<&'a mut Link, Error<ErrorKind>> {
+        Ok(link)
+    }
+
+    async fn log_and_sleep(&self, _: Error<ErrorKind>, _: u32) {}
+
+    fn timestamp(&self) -> i64 {
+        0
+    }
+
+    async fn reading(&self) -> impl AsRef<[u8]> {
+        []
+    }
+
+    async fn delivered(&self, _: i32, _: i64) {}
+
+    async fn obey(&self, _: Record<'_>) {}
+
+    fn report_too_large(&self, _: i64) {}
+
+    fn saved_offset(&self) -> i64 {
+        0
+    }
+
+    async fn save_offset(&self, _: i64) {}
+}
+
+#[test]
+fn tokio_can_spawn_a_job() {
+    fn spawn(_: impl Future + Send + 'static) {}
+    spawn(async { run(&Idle, Link::default(), Job::SendReadings).await });
 }

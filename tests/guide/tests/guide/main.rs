@@ -6,6 +6,7 @@ mod retries;
 mod services;
 mod simulated;
 mod steps;
+mod tls;
 mod update;
 
 #[allow(dead_code, unreachable_pub, reason = "the guide's code is written for a library")]
