@@ -101,7 +101,8 @@ async fn find_leader(kafka: &mut Kafka<'_>, topic: &str) -> io::Result<Leader, s
     kafka.send_pinned(METADATA, request).await?;
     loop {
         match kafka.find_leader(topic, 0).await {
-            Err(error) if kafka.is_open() => wait(error)?,
+            // A connection is not used again after an error of its transport.
+            Err(error @ io::Error::Kafka(_)) if kafka.is_open() => wait(error)?,
             result => return result,
         };
     }

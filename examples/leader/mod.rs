@@ -48,7 +48,9 @@ pub(crate) fn find(
         };
         let is_unknown = matches!(error, io::Error::Kafka(error) if error.kind == UNKNOWN_TOPIC);
         let limit = if is_unknown && !may_create { TRIES_IF_UNKNOWN } else { TRIES };
-        if tries >= limit || !kafka.is_open() || error.remedy() == Remedy::GiveUp {
+        // A connection is not used again after an error of its transport.
+        let is_usable = kafka.is_open() && !matches!(error, io::Error::Io(_));
+        if tries >= limit || !is_usable || error.remedy() == Remedy::GiveUp {
             return Err(format!("{topic}: {error}").into());
         }
         wait(&error);

@@ -25,6 +25,9 @@ use kafka_codec::session::sasl::Mechanism;
 /// repeats a `read` or `write` that fails with [`Interrupted`](ErrorKind::Interrupted). Any other error ends the
 /// connection.
 ///
+/// So `write` may fail with `Interrupted` only if it has sent nothing, and can be repeated. **A stream of embedded-tls 0.19
+/// cannot: it would use a nonce again, which reveals the data.** Report each error of such a `write` as another kind.
+///
 /// # Cancellation
 /// The modem's methods do not have to be cancel-safe. The sensor awaits each of them to its end, unless the program
 /// drops the sensor's future. The interrupted method may then lose bytes, since the sensor does not use that connection

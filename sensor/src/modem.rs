@@ -19,6 +19,9 @@ pub(crate) const NO_SASL: Option<fn() -> Plain<'static>> = None;
 /// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and the sensor then calls it again. The sensor also
 /// repeats a `read` or `write` that fails with [`Interrupted`](ErrorKind::Interrupted). Any other error ends the
 /// connection.
+///
+/// So `write` may fail with `Interrupted` only if it has sent nothing, and can be repeated. **A stream of embedded-tls 0.19
+/// cannot: it would use a nonce again, which reveals the data.** Report each error of such a `write` as another kind.
 pub trait Modem: Read + Write {
     /// Returns the current time.
     fn now(&mut self) -> Time;

@@ -159,7 +159,7 @@ pub trait Upstream {
     ///
     /// It needs no halves, and can hold bytes back until a `flush`. A read is cancelled only while no response is due,
     /// unless the program [merges clients](Site::MERGES_CLIENTS), and never before the first response. Any other cancelled
-    /// call is the last on its connection.
+    /// call is the last on its connection, and so is a call that fails, even with `Interrupted`.
     type Connection<'a>: Read + Write
     where
         Self: 'a;

@@ -43,7 +43,9 @@ macro_rules! upload {
             ///   first, or [give up](BufferedSession::give_up) on it. If the call for that request has failed, you have
             ///   to give up on it.
             ///
-            /// Once the request has begun, any error of the transport closes the connection, even a timeout.
+            /// Once the request has begun, any error of the transport closes the connection, even a timeout. Only a write that
+            /// fails with `Interrupted` is repeated, which the transport [has to
+            /// allow](crate::session::io#transports-that-can-resume).
             #[doc(alias("stream", "large"))]
             pub fn upload<'a, M: Request<'static>, const FIRST: u8, const LAST: u8>(
                 &mut self,
