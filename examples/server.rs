@@ -45,11 +45,11 @@ const APIS: &[ApiVersion] = &[
     ApiVersion::new(ApiKey::OFFSET_FETCH, 1..=5),
 ];
 
-/// The size of the largest request. Clients send at most 1 MB at once, unless they are told otherwise.
-const LARGEST: usize = 2 << 20;
+/// The size of the largest request, as in Kafka. A new buffer of this size is cheap, since the system provides its pages only
+/// when they are written.
+const LARGEST: usize = 100 << 20;
 
 /// The most bytes that the records of a batch may have after decompression. A small batch can hold gigabytes of zeros.
-/// A new buffer of this size is cheap, since the system provides its pages only when they are written.
 const LARGEST_UNPACKED: usize = 128 << 20;
 
 /// The maximum number of partitions in a Fetch request.
@@ -243,9 +243,7 @@ impl Server {
         topic: &str,
         partition: &PartitionProduceData<'_>,
     ) -> Result<i64, Refusal> {
-        if partition.index != 0 {
-            return Err(Refusal(ErrorCode::UnknownTopicOrPartition, None));
-        }
+        exists(partition.index).map_err(|error| Refusal(error, None))?;
         let mut buffer = vec![0; LARGEST_UNPACKED];
         let mut logs = self.topics.lock().unwrap();
         let options = ValidationOptions::new(version, logs.get(topic).map_or(0, end));
@@ -279,7 +277,13 @@ impl Server {
                     time => first_since(log, time).unwrap_or((-1, -1)),
                 };
                 let partition_index = partition.partition_index;
-                compose!(ListOffsetsPartitionResponse { partition_index, offset, timestamp })
+                let error_code = exists(partition_index).err().map_or(0, ErrorCode::code);
+                compose!(ListOffsetsPartitionResponse {
+                    partition_index,
+                    error_code,
+                    offset,
+                    timestamp
+                })
             });
             // `respond` may run an iterator twice, and a search can decompress a batch.
             let partitions = from_iter(partitions.collect::<Vec<_>>());
@@ -312,11 +316,13 @@ impl Server {
             let log = logs.get(topic.topic).unwrap_or(&empty);
             let partitions = topic.partitions.iter().map(|partition| {
                 let (from, end) = (partition.fetch_offset, end(log));
-                let is_in_log = (0..=end).contains(&from);
-                let batch = is_in_log
-                    .then(|| log.range(from + 1..).next())
-                    .flatten()
-                    .map(|(_, batch)| batch);
+                let out_of_range =
+                    (!(0..=end).contains(&from)).then_some(ErrorCode::OffsetOutOfRange);
+                let error = exists(partition.partition).err().or(out_of_range);
+                let batch = match error {
+                    None => log.range(from + 1..).next().map(|(_, batch)| batch),
+                    Some(_) => None,
+                };
                 // The first batch may exceed the limit, or a client with too little room would never get further.
                 let batch = batch.filter(|batch| size == 0 || size + batch.len() <= max_bytes);
                 let len = batch.map_or(0, |batch| batch.len());
@@ -324,7 +330,7 @@ impl Server {
                 batches.push(batch.cloned().unwrap_or_default());
                 compose!(PartitionData {
                     partition_index: partition.partition,
-                    error_code: if is_in_log { 0 } else { ErrorCode::OffsetOutOfRange.code() },
+                    error_code: error.map_or(0, ErrorCode::code),
                     high_watermark: end,
                     last_stable_offset: end,
                     // librdkafka cannot parse null, so the records are `Some` even if they are empty.
@@ -348,6 +354,11 @@ impl Server {
         }
         Ok(())
     }
+}
+
+/// Fails for any partition but 0, which each topic has.
+fn exists(partition: i32) -> Result<(), ErrorCode> {
+    if partition == 0 { Ok(()) } else { Err(ErrorCode::UnknownTopicOrPartition) }
 }
 
 /// Returns the offset of the next record.

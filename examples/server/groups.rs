@@ -18,6 +18,8 @@ pub(super) struct Groups(Mutex<BTreeMap<String, Group>>);
 struct Group {
     member: Option<Member>,
     generation: i32,
+    /// The number of requests that have shown a member to be alive. Its JoinGroup does not, since that may have waited.
+    renewals: u64,
     /// The committed offset and its metadata, by topic and partition.
     offsets: BTreeMap<(String, i32), (i64, Option<String>)>,
 }
@@ -28,16 +30,16 @@ struct Member {
     expiry: Instant,
 }
 
+/// The new generation and the member id, or the error for the consumer.
+type Admission = std::result::Result<(i32, String), ErrorCode>;
+
 impl Groups {
     pub(super) fn join<'b>(&self, request: &Request<'_>, buffer: &'b mut [u8]) -> Result<&'b [u8]> {
         let join: JoinGroupRequest<'_> = request.decode()?;
         let Some(protocol) = join.protocols.iter().next() else {
             return request.refuse(ErrorCode::InconsistentGroupProtocol, buffer);
         };
-        if join.member_id.is_empty() {
-            self.wait_for_member(join.group_id);
-        }
-        let (generation_id, id) = match self.with(join.group_id, |group| group.admit(&join)) {
+        let (generation_id, id) = match self.admit_in_turn(&join) {
             Ok(admitted) => admitted,
             Err(error) => return request.refuse(error, buffer),
         };
@@ -147,12 +149,16 @@ impl Groups {
         request.respond(&compose!(OffsetFetchResponse { topics }), buffer)
     }
 
-    /// Waits until the group's member sends a request or its session ends. So a consumer can replace one that has crashed.
-    fn wait_for_member(&self, group_id: &str) {
-        let expiry = || self.with(group_id, |group| group.member.as_ref().map(|own| own.expiry));
-        let first = expiry();
-        while first.is_some() && expiry() == first {
-            thread::sleep(Duration::from_millis(100));
+    /// Waits until the group's member shows that it is alive, or is gone. So a consumer can replace one that has crashed.
+    fn admit_in_turn(&self, join: &JoinGroupRequest<'_>) -> Admission {
+        let renewals = self.with(join.group_id, |group| group.renewals);
+        loop {
+            match self.with(join.group_id, |group| (group.admit(join), group.renewals)) {
+                (Err(ErrorCode::GroupMaxSizeReached), now) if now == renewals => {
+                    thread::sleep(Duration::from_millis(100));
+                }
+                (admission, _) => return admission,
+            }
         }
     }
 
@@ -166,11 +172,8 @@ impl Groups {
 }
 
 impl Group {
-    /// Makes a consumer the member. Returns the new generation and its member id.
-    fn admit(
-        &mut self,
-        join: &JoinGroupRequest<'_>,
-    ) -> std::result::Result<(i32, String), ErrorCode> {
+    /// Makes a consumer the member, unless the group has another one.
+    fn admit(&mut self, join: &JoinGroupRequest<'_>) -> Admission {
         // These are the limits of Kafka's brokers.
         if !(6_000..=1_800_000).contains(&join.session_timeout_ms) {
             return Err(ErrorCode::InvalidSessionTimeout);
@@ -194,6 +197,7 @@ impl Group {
         match &mut self.member {
             Some(member) if member.id == member_id => {
                 member.expiry = Instant::now() + member.session_timeout;
+                self.renewals += 1;
                 ErrorCode::None
             }
             _ => ErrorCode::UnknownMemberId,

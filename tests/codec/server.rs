@@ -183,6 +183,19 @@ fn the_versions_that_let_librdkafka_compress_are_announced() {
 }
 
 #[test]
+fn another_partition_is_unknown() {
+    let server = Server::start();
+    server.run("write_records", &[], "one\n");
+    let partitions = [FetchPartition::new(1, 0)];
+    let partitions = Array::Items(&partitions);
+    let topics = [FetchTopic { topic: "readings", partitions, ..Default::default() }];
+    let request = FetchRequest { topics: Array::Items(&topics), ..Default::default() };
+    let body = server.call(11, &request);
+    let partition = FetchResponse::decode(11, &body).unwrap().only();
+    assert_eq!(partition.err(), Some(ErrorCode::UnknownTopicOrPartition));
+}
+
+#[test]
 fn an_empty_topic_has_empty_records_instead_of_null() {
     assert_eq!(Server::start().first_batch("readings"), Some(vec![]));
 }

@@ -55,3 +55,14 @@ fn a_silent_member_is_replaced_and_cannot_commit() {
     assert_eq!(commit(&server, &first), Err(ErrorCode::UnknownMemberId));
     assert_eq!(commit(&server, &second), Ok(()));
 }
+
+#[test]
+fn a_member_that_was_admitted_after_its_end_is_replaced_too() {
+    let server = Server::start();
+    join(&server).unwrap();
+    thread::scope(|scope| {
+        for waiting in [(); 2].map(|()| scope.spawn(|| join(&server))) {
+            waiting.join().unwrap().unwrap();
+        }
+    });
+}
