@@ -25,12 +25,13 @@ pub struct ValidationOptions {
 
 impl ValidationOptions {
     /// Returns the options for a Produce request of this `version`, and for a log whose next record gets `base_offset`.
+    /// The version decides whether Zstandard is allowed.
     pub const fn new(version: i16, base_offset: i64) -> Self {
         Self { version, base_offset, leader_epoch: -1, checks_offsets: true }
     }
 
-    /// Sets the partition's leader epoch, which has to be the one in your Metadata responses. Like that one, it defaults to -1,
-    /// for a server without epochs.
+    /// Sets the partition's leader epoch. It defaults to -1, which is right if your Metadata responses have no `leader_epoch`.
+    /// Consumers compare the two, and ignore metadata that is older than their last batch.
     #[must_use]
     pub const fn with_leader_epoch(mut self, leader_epoch: i32) -> Self {
         self.leader_epoch = leader_epoch;
@@ -51,12 +52,13 @@ impl<'a> PartitionProduceData<'a> {
     ///
     /// A right checksum does not show that consumers can read a batch, so this reads all records. It also refuses the forms of
     /// compression that this crate can read and Java's consumer cannot. The copy gets the offset and the leader epoch in
-    /// `options`. Its highest timestamp and its timestamp type follow from the records, whatever the client claims.
+    /// `options`. It has the type `CreateTime` and the highest timestamp of its records, whatever the client claims.
     ///
-    /// `buffer` needs room for the batch, and for its records after decompression. So its size is your limit against a small
+    /// `buffer` has to hold the batch or its decompressed records, whichever is larger. So its size is your limit against a small
     /// batch that holds gigabytes of zeros. Each compression that you accept needs its Cargo feature.
     ///
-    /// The request's `acks`, transactions and the sequence numbers of idempotent producers are left to the server.
+    /// The server checks the request's `acks`, transactions, the sequence numbers of idempotent producers, and any limits of its
+    /// topics on sizes, keys and timestamps.
     ///
     /// ```
     /// use kafka_codec::api::produce::PartitionProduceData;

@@ -8,7 +8,7 @@ use core::fmt;
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum BatchRefusal {
-    /// The checksum does not match, or the length is too small for a header.
+    /// The checksum does not match, or the length field is too small for a header.
     Corrupt,
     /// The bytes are not exactly one complete batch of magic 2.
     NotOneBatch,
@@ -63,7 +63,7 @@ impl BatchRefusal {
             Self::Corrupt => "the checksum or the length of the batch is wrong",
             Self::NotOneBatch => "a partition needs exactly one complete batch of magic 2",
             Self::Header => {
-                "the batch has a wrong base offset, record count or sequence number, or is a control batch"
+                "the batch has a wrong base offset, last offset delta, record count or sequence number, or is a control batch"
             }
             Self::Records => "a record is malformed, or the record count is wrong",
             Self::Offsets => "the offsets of the records do not count up from 0",
