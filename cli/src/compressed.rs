@@ -30,15 +30,22 @@ pub fn content(file: &[u8]) -> Result<Option<Vec<u8>>, &'static str> {
         return Ok(None);
     }
     match to_vec(file.len(), LONGEST, &mut |content| codec.decompress(file, content)) {
-        Ok(content) => Ok(Some(content)),
+        Ok(content) if uses_last_byte(codec, file, content.len()) => Ok(Some(content)),
         Err(error) if error.needed().is_some() => {
             Err("the file holds more than 1 GiB; decompress it first")
         }
         // The codec reads Kafka's LZ4, which has only one frame.
-        Err(_) => Err(
+        _ => Err(
             "the compressed file is damaged, incomplete or of an unusual kind; decompress it first",
         ),
     }
+}
+
+/// Returns `true` if the `len` bytes of content depend on the last byte of `file`. As in a batch, the codecs ignore bytes after
+/// the end of gzip and LZ4, which in a file can be a damaged member or a further frame.
+fn uses_last_byte(mut codec: Compression, file: &[u8], len: usize) -> bool {
+    let shorter = file.split_last().map_or(file, |(_, shorter)| shorter);
+    codec == Compression::Zstd || codec.decompress(shorter, &mut vec![0; len]) != Ok(len)
 }
 
 /// Returns what `decompress` makes of `len` compressed bytes. Its buffer grows as needed, up to `limit` bytes.
@@ -170,6 +177,18 @@ mod tests {
         let members = [&b"ab"[..], b"", b"cd"].map(|content| compress(Compression::Gzip, content));
         assert_eq!(read_all(&members.concat(), 1 << 16), (b"abcd".to_vec(), None));
         assert_eq!(content(&members.concat()), Ok(Some(b"abcd".to_vec())));
+    }
+
+    #[test]
+    fn no_part_of_a_file_is_ignored() {
+        let frame = compress(Compression::Lz4, b"ab");
+        let member = compress(Compression::Gzip, b"ab");
+        for file in
+            [frame.repeat(2), [&member, &member[1..]].concat(), [&member, &member[..5]].concat()]
+        {
+            assert!(content(&file).is_err(), "{file:?}");
+            assert!(read_all(&file, 100).1.is_some(), "{file:?}");
+        }
     }
 
     #[test]

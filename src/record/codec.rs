@@ -143,6 +143,9 @@ pub trait Decompress {
     ///
     /// Any `output` that is large enough gives the same result. The bytes after it can change too.
     ///
+    /// Brokers store batches in which other bytes follow the compressed records. The codecs of this crate for gzip, LZ4 and
+    /// Snappy ignore such bytes as Kafka's Java client does, so success does not prove that all of `input` has been used.
+    ///
     /// # Errors
     /// - [`ErrorKind::BufferTooSmall`] with a size of `output` that is enough. Usually this is the decompressed
     ///   size. Check that it is below a limit of your own before you allocate that much memory.

@@ -10,6 +10,7 @@
 
 mod broker;
 mod download;
+mod endings;
 mod fetch;
 mod interruptions;
 mod leaders;

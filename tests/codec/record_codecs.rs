@@ -122,9 +122,11 @@ fn what_is_damaged_is_told_or_is_of_another_size() {
         let mut out = vec![0; 1_000];
         for cut in 0..size {
             match codec.decompress(&packed[..cut], &mut out) {
-                // xerial's framing may end after its header.
+                // xerial's framing may end after its header, or within the length that follows.
                 Ok(read) => assert!(
-                    read == 0 && codec.compression() == Compression::Snappy && cut == 16,
+                    read == 0
+                        && codec.compression() == Compression::Snappy
+                        && (16..20).contains(&cut),
                     "{cut}"
                 ),
                 Err(error) => {
@@ -145,10 +147,11 @@ fn what_is_damaged_is_told_or_is_of_another_size() {
                 }
             }
         }
-        if codec.compression() != Compression::Snappy {
-            let trailing = [packed, &[1]].concat();
-            assert!(codec.decompress(&trailing, &mut out).is_err());
-        }
+        let is_bare =
+            codec.compression() == Compression::Snappy && !packed.starts_with(b"\x82SNAPPY");
+        let ignores_rest = !is_bare && codec.compression() != Compression::Zstd;
+        let len = codec.decompress(&[packed, &[1]].concat(), &mut out);
+        assert_eq!(len.ok(), ignores_rest.then_some(data.len()), "{}", codec.compression());
     }
 }
 
@@ -258,7 +261,7 @@ fn faults_are_located() {
         (Compression::Lz4, unhex(&[lz4, "6f"].concat()), 29, 42),
         (Compression::Zstd, unhex(&[&ZSTD[..48], "0b"].concat()), 29, 21),
         // Bytes after the end.
-        (Compression::Lz4, unhex(&[lz4, "6e00"].concat()), 29, 46),
+        (Compression::Zstd, unhex(&[ZSTD, "00"].concat()), 29, 25),
         // A match with the distance 0.
         (Compression::Lz4, unhex("04224d1860408206000000106100001078"), 6, 7),
         (Compression::Snappy, snappy, 14, 38),

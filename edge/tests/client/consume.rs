@@ -1,5 +1,6 @@
 //! Consumers against a simulated cluster.
 
+mod endings;
 mod group;
 #[cfg(feature = "std")]
 mod host;

@@ -17,6 +17,9 @@ use twox_hash::xxhash32::Hasher as XxHash32;
 ///
 /// Writes the same kind of frames as Kafka's own clients, and reads all frames that need no
 /// dictionary. Compressing puts a hash table of 8 KB on the stack, or of 4 KB on microcontrollers.
+///
+/// Like Kafka's Java client, it reads one frame and ignores the rest of the input, even if that is another frame. A frame
+/// that lacks the standard end mark can end with `00 00 00 80`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Lz4 {
     magic_0: bool,
@@ -62,6 +65,8 @@ const WORD: usize = 4;
 struct Frame<'a> {
     flags: u8,
     max_block: usize,
+    /// The block size that ends the frame.
+    end_mark: u32,
     rest: &'a [u8],
 }
 
@@ -94,7 +99,7 @@ impl Lz4 {
         if *checksum != right && !(self.magic_0 && *checksum == wrong) {
             return None;
         }
-        Some(Frame { flags: *flags, max_block, rest })
+        Some(Frame { flags: *flags, max_block, end_mark: 0, rest })
     }
 
     /// Returns `true` if the header of the frame in `input` lets blocks refer to earlier ones.
@@ -107,7 +112,7 @@ impl<'a> Frame<'a> {
     /// Splits off a block. Returns `None` if it is incomplete, or if its checksum does not match.
     fn next_block(&mut self) -> Option<Block<'a>> {
         let size = self.next_word()?;
-        if size == 0 {
+        if size == self.end_mark {
             return Some(Block::End);
         }
         let (block, rest) = self.rest.split_at_checked((size & !STORED) as usize)?;
@@ -123,6 +128,17 @@ impl<'a> Frame<'a> {
         let (word, rest) = self.rest.split_first_chunk()?;
         self.rest = rest;
         Some(u32::from_le_bytes(*word))
+    }
+
+    /// Returns `true` if the remaining blocks lead to the end mark.
+    fn has_end(mut self) -> bool {
+        loop {
+            match self.next_block() {
+                Some(Block::End) => return true,
+                Some(_) => {}
+                None => return false,
+            }
+        }
     }
 
     /// Returns the decompressed size of the remaining blocks.
@@ -141,6 +157,10 @@ impl<'a> Frame<'a> {
 impl Decompress for Lz4 {
     fn decompress(&mut self, input: &[u8], output: &mut [u8]) -> Result<usize> {
         let Some(mut frame) = self.open(input) else { return Err(malformed(0)) };
+        // In the specification, an empty stored block can be anywhere in a frame. Java takes it for the end.
+        if !frame.has_end() {
+            frame.end_mark = STORED;
+        }
         let (room, mut written) = (output.len(), 0usize);
         loop {
             let from_here = frame;
@@ -175,9 +195,6 @@ impl Decompress for Lz4 {
             && frame.next_word() != Some(XxHash32::oneshot(0, content))
         {
             return Err(malformed(at));
-        }
-        if !frame.rest.is_empty() {
-            return Err(malformed(input.len() - frame.rest.len()));
         }
         Ok(written)
     }

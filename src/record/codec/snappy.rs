@@ -10,6 +10,8 @@ use crate::wire::FromWire;
 ///
 /// Kafka's Java client uses the framing of xerial's library. librdkafka and others write a bare block.
 /// This codec decompresses both. Compressing puts a hash table of 8 KB on the stack, or of 4 KB on microcontrollers.
+///
+/// Like xerial's library, it skips a header between the blocks of the framing, and ignores up to three bytes after the last one.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Snappy {
     bare: bool,
@@ -33,14 +35,15 @@ const LENGTH_LEN: usize = 4;
 
 impl Decompress for Snappy {
     fn decompress(&mut self, input: &[u8], output: &mut [u8]) -> Result<usize> {
-        let framed =
-            HEADER.first_chunk::<MAGIC_LEN>().is_some_and(|magic| input.starts_with(magic));
-        if !framed {
+        if !has_magic(input) {
             return block::decompress(input, output);
         }
-        let Some(mut rest) = input.get(HEADER.len()..) else { return Err(malformed(input.len())) };
+        if input.len() < HEADER.len() {
+            return Err(malformed(input.len()));
+        }
+        let mut rest = skip_headers(input);
         let mut written = 0;
-        while !rest.is_empty() {
+        while rest.len() >= LENGTH_LEN {
             let at = input.len() - rest.len();
             let Some((block, after)) = split_block(rest) else { return Err(malformed(at)) };
             let out = output.get_mut(written..).unwrap_or_default();
@@ -55,9 +58,25 @@ impl Decompress for Snappy {
     }
 }
 
+fn has_magic(bytes: &[u8]) -> bool {
+    bytes.first_chunk::<MAGIC_LEN>() == HEADER.first_chunk()
+}
+
+/// Returns the bytes after any headers. No block can be mistaken for one, since its length would be negative.
+fn skip_headers(mut bytes: &[u8]) -> &[u8] {
+    while has_magic(bytes)
+        && let Some(rest) = bytes.get(HEADER.len()..)
+    {
+        bytes = rest;
+    }
+    bytes
+}
+
+/// Returns the first block, and the bytes from the next block on.
 fn split_block(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (length, rest) = bytes.split_first_chunk()?;
-    rest.split_at_checked(usize::try_from(i32::from_wire(*length)).ok()?)
+    let (block, rest) = rest.split_at_checked(usize::try_from(i32::from_wire(*length)).ok()?)?;
+    Some((block, skip_headers(rest)))
 }
 
 /// Returns the decompressed size of all blocks.

@@ -15,6 +15,8 @@ pub(in crate::record::codec) struct Pieces {
     /// The checksum and the size of the content so far.
     crc: Crc32,
     size: u32,
+    /// `true` if a member has ended.
+    has_member: bool,
 }
 
 /// The part of a member to read next.
@@ -23,6 +25,8 @@ enum Part {
     Content,
     /// The bytes after the content, of which this number has been read.
     Trailer([u8; TRAILER_LEN], usize),
+    /// The rest of the input, which follows a member and does not begin with a header.
+    Padding,
 }
 
 impl Pieces {
@@ -36,17 +40,30 @@ impl Pieces {
             inflater: Inflater::new(),
             crc: Crc32::new(),
             size: 0,
+            has_member: false,
         }
     }
 
     /// Expects the first byte.
     pub(in crate::record::codec) fn start(&mut self) {
         (self.part, self.bits) = (Part::Header(Header::new()), BitReader::new(&[]));
+        self.has_member = false;
     }
 
-    /// Returns `true` if the input can end here.
+    /// Returns `true` if the records of a batch can end here.
     pub(in crate::record::codec) fn is_complete(&self) -> bool {
+        self.is_between_members()
+            || self.has_member && matches!(self.part, Part::Header(_) | Part::Padding)
+    }
+
+    /// Returns `true` if each byte so far belongs to a complete member.
+    pub(super) fn is_between_members(&self) -> bool {
         matches!(&self.part, Part::Header(header) if header.is_empty())
+    }
+
+    /// Returns `true` if a member is followed by bytes that cannot begin another one.
+    pub(super) fn has_padding(&self) -> bool {
+        matches!(self.part, Part::Padding)
     }
 
     /// Decompresses a part of `input` to the window, all bytes of which have been read. Returns `None` if the input is
@@ -69,11 +86,16 @@ impl Pieces {
             match &mut self.part {
                 Part::Header(header) => {
                     let Some(byte) = bits.byte() else { return Some(()) };
-                    if header.push(byte)? {
-                        // Matches never refer to an earlier member.
-                        window.forget();
-                        self.inflater.start();
-                        (self.part, self.crc, self.size) = (Part::Content, Crc32::new(), 0);
+                    match header.push(byte) {
+                        Some(false) => {}
+                        Some(true) => {
+                            // Matches never refer to an earlier member.
+                            window.forget();
+                            self.inflater.start();
+                            (self.part, self.crc, self.size) = (Part::Content, Crc32::new(), 0);
+                        }
+                        None if self.has_member => self.part = Part::Padding,
+                        None => return None,
                     }
                 }
                 Part::Content => {
@@ -97,10 +119,14 @@ impl Pieces {
                             return None;
                         }
                         self.part = Part::Header(Header::new());
+                        self.has_member = true;
                         if window.has_unread() {
                             return Some(());
                         }
                     }
+                }
+                Part::Padding => {
+                    let Some(_) = bits.byte() else { return Some(()) };
                 }
             }
         }

@@ -50,11 +50,13 @@ impl<'w> GzipStream<'w> {
     /// if more input is needed or `output` is empty.
     ///
     /// # Errors
-    /// [`BatchFault::Compressed`](crate::BatchFault::Compressed) if the input is malformed or a checksum does not match. The
-    /// content before the fault is returned first.
+    /// [`BatchFault::Compressed`](crate::BatchFault::Compressed) if the input is malformed, a checksum does not match, or a
+    /// member is followed by anything but another one. The content before the fault is returned first.
     pub fn read(&mut self, input: &mut &[u8], output: &mut [u8]) -> Result<usize> {
         if !self.window.has_unread() && !self.is_malformed {
-            self.is_malformed = self.pieces.read(input, &mut self.window).is_none();
+            // Unlike a batch, a file has no count of records that would reveal a member whose header is damaged.
+            self.is_malformed =
+                self.pieces.read(input, &mut self.window).is_none() || self.pieces.has_padding();
         }
         if !self.window.has_unread() && self.is_malformed {
             return Err(malformed(0));
@@ -70,7 +72,7 @@ impl<'w> GzipStream<'w> {
 
     /// Returns `true` if the input can end here, and all content has been returned.
     pub fn is_complete(&self) -> bool {
-        self.pieces.is_complete() && !self.window.has_unread() && !self.is_malformed
+        self.pieces.is_between_members() && !self.window.has_unread() && !self.is_malformed
     }
 }
 

@@ -43,8 +43,11 @@ enum Part {
     /// A byte that is added to the length of the match.
     MoreMatch,
     Match,
+    /// Nothing. A stored block has been empty, which Java takes for the end of the frame and the specification does not.
+    EmptyBlock,
     BlockChecksum,
     ContentChecksum,
+    /// The rest of the input, which is ignored.
     End,
 }
 
@@ -74,18 +77,19 @@ impl Pieces {
     }
 
     /// Decompresses a part of `input` to the window, all bytes of which have been read. Returns `None` if the input is
-    /// malformed, or the window is too small.
+    /// malformed, or the window is too small. An empty stored block ends the frame unless `lacks_content` is `true`.
     pub(in crate::record::codec) fn read(
         &mut self,
         input: &mut &[u8],
         window: &mut Window<'_>,
+        lacks_content: bool,
     ) -> Option<()> {
         loop {
             if self.part == Part::Token {
                 self.short_sequences(input, window)?;
             }
             let (before, is_in_block) = (input.len(), self.block > 0);
-            let can_continue = self.step(input, window)?;
+            let can_continue = self.step(input, window, lacks_content)?;
             if is_in_block {
                 self.block = self.block.checked_sub(before - input.len())?;
             }
@@ -116,7 +120,12 @@ impl Pieces {
     }
 
     /// Reads a part of the frame. Returns `false` if that needs more input or more room.
-    fn step(&mut self, input: &mut &[u8], window: &mut Window<'_>) -> Option<bool> {
+    fn step(
+        &mut self,
+        input: &mut &[u8],
+        window: &mut Window<'_>,
+        lacks_content: bool,
+    ) -> Option<bool> {
         match self.part {
             Part::Literals if self.length > self.block => return None,
             Part::Literals if self.length > 0 => {
@@ -150,7 +159,16 @@ impl Pieces {
             {
                 return None;
             }
-            Part::End => return input.is_empty().then_some(false),
+            // The caller knows whether it lacks content only once it has read the window.
+            Part::EmptyBlock if window.has_unread() => return Some(false),
+            Part::EmptyBlock => {
+                self.part = if lacks_content { Part::Literals } else { self.after_end_mark() };
+                return Some(true);
+            }
+            Part::End => {
+                *input = &[];
+                return Some(false);
+            }
             _ => {}
         }
         let Some((byte, rest)) = input.split_first() else { return Some(false) };
@@ -197,23 +215,31 @@ impl Pieces {
                 Part::BlockSize
             }
             _ if !has_number => return Some(()),
-            Part::BlockSize if number == 0 && self.flags & CONTENT_CHECKSUM != 0 => {
-                Part::ContentChecksum
-            }
-            Part::BlockSize if number == 0 => Part::End,
+            Part::BlockSize if number == 0 => self.after_end_mark(),
             Part::BlockSize => {
                 (self.block, self.content) = ((number & !STORED) as usize, self.max_block);
                 if self.flags & INDEPENDENT != 0 {
                     window.forget();
                 }
                 self.length = self.block;
-                if number & STORED != 0 { self.begin(Part::Literals)? } else { Part::Token }
+                match number {
+                    ..STORED => Part::Token,
+                    STORED => Part::EmptyBlock,
+                    _ => self.begin(Part::Literals)?,
+                }
             }
             Part::BlockChecksum => Part::BlockSize,
-            Part::ContentChecksum | Part::Literals | Part::Match | Part::End => Part::End,
+            Part::ContentChecksum | Part::Literals | Part::Match | Part::EmptyBlock | Part::End => {
+                Part::End
+            }
         };
         (self.part, self.filled) = (next, 0);
         Some(())
+    }
+
+    /// Returns the part that follows the end mark.
+    fn after_end_mark(&self) -> Part {
+        if self.flags & CONTENT_CHECKSUM != 0 { Part::ContentChecksum } else { Part::End }
     }
 
     /// Returns `part`, unless the block must not contain as many bytes.
