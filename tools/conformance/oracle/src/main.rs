@@ -6,6 +6,8 @@
 //!
 //! `tools/conformance/oracle/compare` runs both programs.
 
+#[path = "../../../../tests/codec/partition_reader/endings/cases.rs"]
+mod endings;
 mod filter;
 mod refusals;
 
@@ -236,9 +238,29 @@ fn write(emit: Emit<'_>) -> Result<()> {
         let options = BatchOptions { base_sequence: -1, ..options };
         emit(&format!("{kind:?}"), &batch(options, &[marker], None)?)?;
     }
+    write_endings(emit)?;
     let gaps = [3, 4, 1_000_000].map(|offset| Record { offset, ..Record::default() });
     emit("gaps", &compacted(&gaps)?)?;
     emit("two batches", &[batch(producer(), &odd(true), None)?, compacted(&gaps)?].concat())
+}
+
+/// Writes the batches and wrappers whose compressed records have an unusual ending.
+fn write_endings(emit: Emit<'_>) -> Result<()> {
+    let batch = batch(producer(), &odd(true), None)?;
+    let mut out = vec![0xa5; ROOM];
+    for ending in endings::ENDINGS {
+        let name = |magic| format!("magic {magic} {} {}", ending.codec, ending.name);
+        let len = RecordBatch::decode(&batch)?.compress_into(ending, &mut out)?;
+        emit(&name(2), out.split_at(len).0)?;
+        for magic in [0, 1] {
+            let records = odd(false);
+            let set = messages(magic, TimestampType::CreateTime, &records, None)?;
+            let last = records.len() as i64 - 1;
+            let len = LegacyMessage::compress_messages(&set, last, ending, &mut out)?;
+            emit(&name(magic), out.split_at(len).0)?;
+        }
+    }
+    Ok(())
 }
 
 type NewCodec = fn() -> Box<dyn Compress>;
