@@ -10,6 +10,7 @@
 // - Shared by compressors: `repeats`, `search` and `prefix` find matches, and `code_lengths` and `bit_writer` encode
 //   them.
 // - Shared by decompressors: `bit_reader` and `copy`, and for input in chunks `unpacker` and `window`.
+// - For servers: `strict`.
 
 #[cfg(any(feature = "gzip", feature = "zstd"))]
 mod bit_reader;
@@ -41,6 +42,7 @@ mod snappy;
 mod snappy_block;
 #[cfg(feature = "gzip")]
 mod split;
+mod strict;
 #[cfg(any(feature = "gzip", feature = "lz4"))]
 mod unpacker;
 #[cfg(any(feature = "gzip", feature = "lz4"))]
@@ -54,6 +56,7 @@ pub use gzip::{GzipDecoder, GzipEncoder, GzipStream};
 pub use lz4::Lz4;
 #[cfg(feature = "snappy")]
 pub use snappy::Snappy;
+pub(super) use strict::Strict;
 #[cfg(any(feature = "gzip", feature = "lz4"))]
 pub use unpacker::Unpacker;
 #[cfg(feature = "zstd")]

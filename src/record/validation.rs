@@ -5,6 +5,7 @@ mod refusal;
 pub use refusal::BatchRefusal;
 
 use super::builder::seal;
+use super::codec::Strict;
 use super::{BatchHeader, Compression, RecordBatch, TimestampType};
 use crate::api::produce::PartitionProduceData;
 use crate::error::{BatchFault, ErrorCode, ErrorKind};
@@ -164,13 +165,15 @@ fn check_records(
     options: ValidationOptions,
     buffer: &mut [u8],
 ) -> Result<i64, BatchRefusal> {
-    let records = batch.records_with(buffer).map_err(|error| match error.kind {
-        ErrorKind::BufferTooSmall { need } => {
-            BatchRefusal::TooLarge { need: batch.bytes().len().max(need as usize) }
+    let records = batch.records_using(Strict(batch.compression()), buffer).map_err(|error| {
+        match error.kind {
+            ErrorKind::BufferTooSmall { need } => {
+                BatchRefusal::TooLarge { need: batch.bytes().len().max(need as usize) }
+            }
+            ErrorKind::Batch(BatchFault::Codec) => BatchRefusal::UnsupportedCompression,
+            ErrorKind::Batch(BatchFault::Compressed) => BatchRefusal::MalformedCompression,
+            _ => BatchRefusal::Records,
         }
-        ErrorKind::Batch(BatchFault::Codec) => BatchRefusal::UnsupportedCompression,
-        ErrorKind::Batch(BatchFault::Compressed) => BatchRefusal::MalformedCompression,
-        _ => BatchRefusal::Records,
     })?;
     let checks_offsets = options.checks_offsets || batch.compression() != Compression::None;
     let mut max_timestamp = -1;

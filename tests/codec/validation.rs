@@ -1,9 +1,20 @@
 //! `validate_into` with the caller's buffer and options. server/batches.rs compares its refusals with those of real brokers.
-#![cfg(all(feature = "std", feature = "gzip"))]
+#![cfg(all(
+    feature = "std",
+    feature = "gzip",
+    feature = "snappy",
+    feature = "lz4",
+    feature = "zstd"
+))]
 
 use kafka_codec::api::produce::PartitionProduceData;
 use kafka_codec::record::*;
 use kafka_codec::{ErrorCode, Records, encode_to_vec};
+use std::io::Write;
+
+#[path = "partition_reader/endings/cases.rs"]
+#[allow(clippy::duplicate_mod, reason = "the module `partition_reader` has other features")]
+mod endings;
 
 const OPTIONS: ValidationOptions = ValidationOptions::new(7, 40);
 
@@ -69,6 +80,70 @@ fn only_a_batch_that_consumers_can_read_survives_a_changed_byte() {
             let records = stored.records_with(&mut buffer).unwrap();
             let offsets: Vec<_> = records.map(|record| record.unwrap().offset).collect();
             assert_eq!((offsets, stored.next_offset()), (vec![40, 41, 42], 43), "{at}, {bit}");
+        }
+    }
+}
+
+/// Returns a batch with one record, whose value has random letters and repeats after `period` bytes.
+fn letters(seed: u64, period: usize, len: usize) -> Vec<u8> {
+    let mut random = fastrand::Rng::with_seed(seed);
+    let letters: Vec<_> =
+        (0..period).map(|_| random.u8(..=[3, 30, 255][seed as usize % 3])).collect();
+    let value: Vec<_> = letters.into_iter().cycle().take(len).collect();
+    let records = [Record { value: Some(&value), ..Record::default() }];
+    encode_to_vec(|out| encode_batch(BatchOptions::default(), records, out)).unwrap()
+}
+
+fn validate_compressed(plain: &[u8], codec: impl Compress) -> Result<(), BatchRefusal> {
+    let mut sent = vec![0; 3 * plain.len() + 200];
+    let len = RecordBatch::decode(plain).unwrap().compress_into(codec, &mut sent).unwrap();
+    validate(&sent[..len], OPTIONS, sent.len()).map(drop)
+}
+
+#[test]
+fn what_java_reads_is_stored() {
+    for ending in endings::ENDINGS {
+        assert_eq!(validate_compressed(&letters(0, 10, 100), ending), Ok(()), "{}", ending.name);
+    }
+    // The sizes around 64 KB end a block of LZ4 in each way.
+    for (seed, len) in (0..).zip((0..40).chain(65_510..65_545).chain([300_000; 3])) {
+        let plain = letters(seed, 1 + len / (1 + seed as usize % 4), len);
+        for codec in [Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd] {
+            assert_eq!(validate_compressed(&plain, codec), Ok(()), "{codec}, {len}");
+        }
+    }
+}
+
+/// The reference implementation of Zstandard, with the binary logarithms of the window that it uses and of the one that it declares.
+struct Reference(u8, u8);
+
+impl Compress for Reference {
+    fn compression(&self) -> Compression {
+        Compression::Zstd
+    }
+
+    fn compress(&mut self, input: &[u8], output: &mut [u8]) -> kafka_codec::Result<usize> {
+        let mut encoder = zstd::Encoder::new(Vec::new(), 9).unwrap();
+        encoder.window_log(self.0.into()).unwrap();
+        encoder.write_all(input).unwrap();
+        let mut frame = encoder.finish().unwrap();
+        frame[5] = (self.1 - 10) << 3;
+        Compression::None.compress(&frame, output)
+    }
+}
+
+#[test]
+fn zstandard_has_to_stay_within_its_window() {
+    // With the few letters of seed 0, the compressor finds only near matches.
+    for seed in 1..3 {
+        let plain = letters(seed, 200_000, 400_000);
+        for window in [10, 13, 17, 18, 20] {
+            assert_eq!(validate_compressed(&plain, Reference(window, window)), Ok(()), "{window}");
+        }
+        // A block has up to 2^17 bytes, so the first exceeds the window with its distances, and the second with its blocks.
+        for wrong in [Reference(20, 17), Reference(17, 16)] {
+            let result = validate_compressed(&plain, wrong);
+            assert_eq!(result, Err(BatchRefusal::MalformedCompression), "{seed}");
         }
     }
 }

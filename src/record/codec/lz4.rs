@@ -1,8 +1,9 @@
 //! The LZ4 frame format.
 
-// `pieces` decompresses frames that arrive in chunks.
+// `pieces` decompresses frames that arrive in chunks, and `strict` has the checks for servers.
 
 mod pieces;
+mod strict;
 
 pub(super) use pieces::Pieces;
 
@@ -100,11 +101,6 @@ impl Lz4 {
             return None;
         }
         Some(Frame { flags: *flags, max_block, end_mark: 0, rest })
-    }
-
-    /// Returns `true` if the header of the frame in `input` lets blocks refer to earlier ones.
-    pub(in crate::record) fn has_linked_blocks(input: &[u8]) -> bool {
-        Self::STANDARD.open(input).is_some_and(|frame| frame.flags & INDEPENDENT == 0)
     }
 }
 

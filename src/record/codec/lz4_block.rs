@@ -104,7 +104,7 @@ pub(super) fn content_len(mut block: &[u8]) -> usize {
 }
 
 /// Returns the number of literals, the length of the match after them, and the rest of the block.
-fn split_sequence(block: &[u8]) -> Option<(usize, usize, &[u8])> {
+pub(super) fn split_sequence(block: &[u8]) -> Option<(usize, usize, &[u8])> {
     let (token, rest) = block.split_first()?;
     let (literals, rest) = split_length(usize::from(token >> 4), rest)?;
     let rest = rest.get(literals..)?;

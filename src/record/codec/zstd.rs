@@ -2,7 +2,7 @@
 
 // Decoding goes from `frame` through `block` to `literals` and `sequences`, which use `huffman`, `fse` and
 // `backward_bits`, and ends in `output`. `encoder` gets its blocks from `splitter` and `matcher`, and writes them with
-// the modules whose names end in `_encoder`. Both directions use `codes` and `distances`.
+// the modules whose names end in `_encoder`. Both directions use `codes` and `distances`. `strict` has the checks for servers.
 
 mod backward_bits;
 mod block;
@@ -21,6 +21,7 @@ mod output;
 mod sequences;
 mod sequences_encoder;
 mod splitter;
+mod strict;
 
 use super::{Compress, Decompress, copy, malformed};
 use crate::error::Result;
@@ -126,16 +127,6 @@ impl ZstdDecoder {
             input = frame.rest;
         }
         len
-    }
-
-    /// Returns the largest window that a frame in `input` declares, up to the first malformed frame.
-    pub(in crate::record) fn largest_window(mut input: &[u8]) -> u64 {
-        let mut largest = 0;
-        while let Some(frame) = Frame::open(input) {
-            largest = frame.window().max(largest);
-            input = frame.skip().unwrap_or_default();
-        }
-        largest
     }
 }
 

@@ -20,11 +20,11 @@ pub enum BatchRefusal {
     Offsets,
     /// The codec is unknown, or its Cargo feature is off.
     UnsupportedCompression,
-    /// The compressed data is malformed.
+    /// The compressed data is malformed, or has a fault that this crate's readers overlook and Java's do not.
     MalformedCompression,
     /// The blocks of an LZ4 frame may refer to each other, which Java does not support.
     Lz4LinkedBlocks,
-    /// A Zstandard frame has a window above 128 MiB, which Java does not support.
+    /// A Zstandard frame has a window above 128 MiB, for which Java refuses to allocate memory.
     ZstdWindow,
     /// The batch has Zstandard, and the request is older than Produce 7.
     ZstdVersion,

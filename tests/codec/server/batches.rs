@@ -2,8 +2,8 @@
 
 use kafka_codec::api::{fetch::*, list_offsets::*, produce::*};
 use kafka_codec::record::{
-    Attributes, BATCH_HEADER_LEN, BatchHeader, BatchOptions, Compression, Record, RecordBatch,
-    RecordBatchMut, TimestampType, encode_batch,
+    Attributes, BATCH_HEADER_LEN, BatchHeader, BatchOptions, Compress, Compression, Record,
+    RecordBatch, RecordBatchMut, TimestampType, encode_batch,
 };
 use kafka_codec::session::io::StdStream;
 use kafka_codec::{Connection, ErrorCode, Pinned, Records, compose, encode_to_vec};
@@ -91,7 +91,24 @@ pub(crate) fn assert_refusals_are_those_of_kafka(
     let (first, second) = records.split_at(5);
 
     // The bit 0x20 of the flags makes the blocks independent.
-    let lz4 = |flags| with_body(right, Compression::Lz4, &lz4_frame(flags, records));
+    let lz4 = |flags| with_body(right, Compression::Lz4, &lz4_frame(flags, &[stored(records)]));
+    // The last record ends with 7 bytes that the one before also has, 11 bytes earlier.
+    let lz4_match = |literals: usize| {
+        let (front, last) = (&records[..records.len() - 7], &records[records.len() - literals..]);
+        let token = [0xf0 | (7 - literals - 4) as u8, front.len() as u8 - 15];
+        let block = [&token, front, &[11, 0, (literals as u8) << 4], last].concat();
+        let block = [&(block.len() as u32).to_le_bytes(), &block[..]].concat();
+        with_body(right, Compression::Lz4, &lz4_frame(0x60, &[block]))
+    };
+    let gzip = |checksum: &[u8]| {
+        let plain = encode_to_vec(|out| Compression::Gzip.compress(records, out)).unwrap();
+        let header = [0x1f, 0x8b, 8, 2, 0, 0, 0, 0, 0, 0xff];
+        with_body(right, Compression::Gzip, &[&header, checksum, &plain[10..]].concat())
+    };
+    let value = Some(&[7; 400][..]);
+    let large = [Record { timestamp: now, value, ..Record::default() }; 3];
+    let large = encode_to_vec(|out| encode_batch(BatchOptions::default(), large, out)).unwrap();
+    let large = with_body(&large, Compression::Zstd, &zstd_frame(0, &large[BATCH_HEADER_LEN..]));
     // The window has 2^(10 + exponent) bytes, plus `eighths` eighths of that.
     let window = |exponent: u8, eighths: u8| exponent << 3 | eighths;
     let zstd = |frames: &[Vec<u8>]| with_body(right, Compression::Zstd, &frames.concat());
@@ -100,11 +117,21 @@ pub(crate) fn assert_refusals_are_those_of_kafka(
         ("a window of 144 MiB", zstd(&[zstd_frame(window(17, 1), records)])),
         ("a window of 2 GiB", zstd(&[zstd_frame(window(21, 0), records)])),
         ("a large second window", zstd(&[zstd_frame(0, first), zstd_frame(window(18, 0), second)])),
+        ("a block above the window", large),
+        ("no literal after a match", lz4_match(0)),
+        ("three literals after a match", lz4_match(3)),
+        ("a wrong checksum of the header", gzip(&[0, 0])),
     ] {
-        let mut buffer = [0; 100];
+        let mut buffer = [0; 2_000];
         let read = RecordBatch::decode(&wrong).unwrap().records_with(&mut buffer).unwrap();
         assert_eq!(read.map(Result::unwrap).count(), 3, "{name}");
         assert_eq!(produce(kafka, topic, &wrong), Err(unreadable), "{name}");
+    }
+
+    // Java takes an empty block for the end of the records.
+    for empty in [stored(&[]), vec![1, 0, 0, 0, 0]] {
+        let frame = lz4_frame(0x60, &[empty, stored(records)]);
+        assert!(produce(kafka, topic, &with_body(right, Compression::Lz4, &frame)).is_err());
     }
 
     let zstd = zstd(&[zstd_frame(window(17, 0), records)]);
@@ -126,6 +153,7 @@ pub(crate) fn assert_refusals_are_those_of_kafka(
     assert_eq!(produce(kafka, topic, &own_epoch), Ok(6));
     let epochs = [0, 6].map(|offset| stored_header(kafka, topic, offset).partition_leader_epoch);
     assert!(epochs == [0, 0] || epochs == [-1, -1], "{epochs:?}");
+    assert_eq!(produce(kafka, topic, &gzip(&[0x90, 0xc9])), Ok(9));
 }
 
 /// Stores records in an empty topic, and looks for them by their time.
@@ -164,11 +192,14 @@ fn readings(timestamps: [i64; 3]) -> Vec<u8> {
     encode_to_vec(|out| encode_batch(BatchOptions::default(), records, out)).unwrap()
 }
 
-/// Returns a frame with one stored block.
-fn lz4_frame(flags: u8, content: &[u8]) -> Vec<u8> {
+fn lz4_frame(flags: u8, blocks: &[Vec<u8>]) -> Vec<u8> {
     let header_checksum = if flags == 0x60 { 0x82 } else { 0xc0 };
-    let size = (content.len() as u32 | 1 << 31).to_le_bytes();
-    [&[4, 0x22, 0x4d, 0x18, flags, 0x40, header_checksum], &size[..], content, &[0; 4]].concat()
+    [&[4, 0x22, 0x4d, 0x18, flags, 0x40, header_checksum], &blocks.concat()[..], &[0; 4]].concat()
+}
+
+/// Returns an LZ4 block that is not compressed.
+fn stored(content: &[u8]) -> Vec<u8> {
+    [&(content.len() as u32 | 1 << 31).to_le_bytes(), content].concat()
 }
 
 /// Returns a frame with one stored block, and without the size of its content.

@@ -1,6 +1,6 @@
 //! The header of gzip.
 
-use super::HEADER;
+use super::{Crc32, HEADER};
 
 const CHECKSUM: u8 = 1 << 1;
 const EXTRA: u8 = 1 << 2;
@@ -63,4 +63,11 @@ impl Header {
         }
         Some(false)
     }
+}
+
+/// Returns `true` if a complete header has no checksum, or the right one.
+pub(super) fn has_right_checksum(header: &[u8]) -> bool {
+    let has_checksum = header.get(3).is_some_and(|flags| flags & CHECKSUM != 0);
+    let is_right = |(front, sum): (_, &[u8; 2])| *sum == (Crc32::of(front) as u16).to_le_bytes();
+    !has_checksum || header.split_last_chunk().is_some_and(is_right)
 }

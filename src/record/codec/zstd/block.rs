@@ -50,6 +50,17 @@ impl Decoder {
         self.exact_len(block).unwrap_or(MAX_BLOCK)
     }
 
+    /// Returns the smallest window for a block that has been decompressed: the size of its content, or its largest distance.
+    pub(super) fn window_for(&mut self, block: &[u8], distances: &mut Distances) -> Option<usize> {
+        let (section, rest) = Section::split(block)?;
+        let (mut len, mut farthest) = (section.count, 0);
+        for sequence in Sequences::new(&mut self.sequences, rest)? {
+            len += sequence.length;
+            farthest = distances.decode(sequence.offset, sequence.literals > 0).max(farthest);
+        }
+        Some(len.max(farthest as usize))
+    }
+
     fn exact_len(&mut self, block: &[u8]) -> Option<usize> {
         let (section, rest) = Section::split(block)?;
         let mut sequences = Sequences::new(&mut self.sequences, rest)?;
