@@ -1,11 +1,14 @@
 //! `PartitionReader::chunks` must fill its buffer, and verify only the records that `stream` returns.
 //!
-//! The input has the size of the buffer, flags, a list of piece sizes, and the `records` field of a response.
+//! The input has the size of the buffer, flags, a list of piece sizes, and the `records` field of a response. With a flag, the
+//! last part is the recipe of a [`History`] instead, whose committed records have to be verified. The first byte is then the size of
+//! the table for transactions.
 #![no_main]
 
 use kafka_codec::record::{PartitionReader, RecordEvent, StreamedRecord, Unpacker};
 use kafka_codec::{BatchFault, ErrorKind, Result};
 use kafka_codec_fuzz::fetch::{response, walk};
+use kafka_codec_fuzz::history::History;
 use kafka_codec_fuzz::{Owned, Streamed, owned, take};
 use libfuzzer_sys::fuzz_target;
 
@@ -17,6 +20,9 @@ type Outcome<R> = (Vec<R>, i64, Result<()>);
 fuzz_target!(|input: &[u8]| {
     let [page, flags, rest @ ..] = input else { return };
     let Some((sizes, log)) = take(rest) else { return };
+    if flags & 8 != 0 {
+        return consume(&History::new(log), (*page).into(), sizes);
+    }
     let body = response(log, flags & 1 != 0, flags & 2 != 0);
     let outcome = chunks(&body, usize::from(*page) + 1, sizes);
     assert_eq!(outcome, chunks(&body, LIMIT, &[]), "in other chunks");
@@ -32,6 +38,28 @@ fuzz_target!(|input: &[u8]| {
         assert!(expected.is_none_or(|expected| expected == record));
     }
 });
+
+/// Reads a whole log, each committed record of which has to be verified once.
+fn consume(history: &History, slots: usize, sizes: &[u8]) {
+    let (mut verified, mut unverified) = (vec![], vec![]);
+    history.consume(slots, |reader, table, body| {
+        let mut page = [0xa5; 3];
+        let mut chunks = reader.chunks(&mut page).with_transactions(table);
+        let result = walk(body, sizes, |event| {
+            while let Some(part) = chunks.next(event)? {
+                match part {
+                    RecordEvent::Record(record) => unverified.push(record.offset),
+                    RecordEvent::BatchEnd(_) => verified.append(&mut unverified),
+                    _ => {}
+                }
+            }
+            Ok(())
+        });
+        assert_eq!(unverified, [], "an intact batch has no end");
+        result
+    });
+    assert_eq!(verified, history.committed);
+}
 
 /// Returns the verified records.
 fn chunks(body: &[u8], page: usize, sizes: &[u8]) -> Outcome<Owned> {

@@ -21,7 +21,12 @@ pub fn response(log: &[u8], repairs: bool, aborts: bool) -> Vec<u8> {
         }
         start = end;
     }
-    let (records, aborted_transactions) = (Some(Records(&records)), Some(Array::Items(&aborted)));
+    encode(&records, &aborted)
+}
+
+/// Returns a response with one partition.
+pub(crate) fn encode(records: &[u8], aborted: &[AbortedTransaction<'_>]) -> Vec<u8> {
+    let (records, aborted_transactions) = (Some(Records(records)), Some(Array::Items(aborted)));
     let partitions = [PartitionData { records, aborted_transactions, ..Default::default() }];
     let topics =
         [FetchableTopicResponse { partitions: Array::Items(&partitions), ..Default::default() }];

@@ -187,6 +187,12 @@ fn batches(root: &Path, corpus: &Path) -> io::Result<()> {
                     let is_lz4 = batch.compression() == Compression::Lz4;
                     let front = [is_lz4.into(), batch.record_count() as u8, 2, 1, 9];
                     seeds.push(("record_unpacked", [&front, batch.body()].concat()));
+                    // Java also takes an empty stored block for the end of LZ4.
+                    if let Some(blocks) = batch.body().strip_suffix(&[0; 4]).filter(|_| is_lz4) {
+                        let body = [blocks, &[0, 0, 0, 0x80]].concat();
+                        seeds.push(("record_compressed", [&[codec], &body[..]].concat()));
+                        seeds.push(("record_unpacked", [&front, &body[..]].concat()));
+                    }
                 }
                 Ok(Batch::Legacy(message)) => {
                     seeds.push(("record_legacy", [&[1], message.bytes()].concat()));
@@ -194,6 +200,13 @@ fn batches(root: &Path, corpus: &Path) -> io::Result<()> {
                 _ => {}
             }
         }
+    }
+    // In this recipe of a history, 20 producers begin a transaction, and then every fourth one commits.
+    let ends = (0..20).map(|producer| producer + if producer % 4 == 0 { 160 } else { 192 });
+    let recipe = Vec::from_iter([255].into_iter().chain(96..116).chain(ends));
+    for slots in [0, 10, 20] {
+        seeds.push(("record_chunks", [&[slots, 8, 1, 90], &recipe[..]].concat()));
+        seeds.push(("record_whole", [&[slots, 12, 8, 1, 90], &recipe[..]].concat()));
     }
     for (number, (target, input)) in seeds.iter().enumerate() {
         let dir = corpus.join(target);
