@@ -6,6 +6,7 @@ use crate::{frames, ids, java, with_size};
 use embedded_io_async::ErrorKind;
 use kafka_codec::api::fetch::{FetchResponse, FetchableTopicResponse, PartitionData};
 use kafka_codec::api::metadata::{MetadataResponse, MetadataResponseBroker, MetadataResponseTopic};
+use kafka_codec::api::produce::{PartitionProduceResponse, ProduceResponse, TopicProduceResponse};
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateResponse;
 use kafka_codec::frame::{RequestIds, ResponseHeader};
 use kafka_codec::gateway::Upstream;
@@ -33,6 +34,8 @@ pub struct Uplink<'w> {
     error: Option<ErrorCode>,
     /// The client's requests that have arrived, without their sizes, and the broker of each.
     arrived: Vec<(usize, Vec<u8>)>,
+    /// The response to each of these requests, with its size.
+    responses: Vec<Vec<u8>>,
     /// `true` if a broker has sent anything but one frame for each request that expects one.
     pub has_lied: bool,
 }
@@ -45,12 +48,28 @@ impl<'w> Uplink<'w> {
             partial: Vec::new(),
             error: None,
             arrived: Vec::new(),
+            responses: Vec::new(),
             has_lied: false,
         }
     }
 
     pub fn client_requests(&self) -> impl Iterator<Item = &[u8]> {
         self.arrived.iter().map(|(_, request)| &request[..])
+    }
+
+    /// Returns `true` if the response to the client's request number `index` has an error for a partition. Returns `None`
+    /// unless that is known to be a valid response to Produce.
+    pub fn has_refused_records(&self, index: usize) -> Option<bool> {
+        let RequestIds { api_key, api_version: version, .. } = ids(&self.arrived.get(index)?.1);
+        if api_key != ApiKey::PRODUCE || self.has_lied {
+            return None;
+        }
+        // The size and the correlation id are followed by a count of tagged fields in flexible versions.
+        let start = 8 + usize::from(ProduceResponse::LATEST.is_flexible(version));
+        let response = ProduceResponse::decode(version, &self.responses[index][start..]).ok()?;
+        let mut partitions =
+            response.responses.iter().flat_map(|topic| topic.partition_responses.iter());
+        Some(partitions.any(|partition| partition.error_code != 0))
     }
 
     /// Checks that records have reached the broker of the port, if it has one.
@@ -64,10 +83,11 @@ impl<'w> Uplink<'w> {
 
     fn handle(&mut self, request: &[u8]) -> Vec<Segment> {
         let choices = &self.world.choices;
+        let mut response = self.response(ids(request));
         if !is_own(ids(request)) {
             self.arrived.push((self.broker, request.into()));
+            self.responses.push(response.clone());
         }
-        let mut response = self.response(ids(request));
         if choices.fault() {
             match choices.within(0..5) {
                 0 => return vec![Segment::Close],
@@ -141,6 +161,16 @@ impl<'w> Uplink<'w> {
                     ..Default::default()
                 }];
                 FetchResponse { responses: topics[..].into(), ..Default::default() }
+                    .encode_to_vec(version)
+            }
+            ApiKey::PRODUCE => {
+                let partitions = [PartitionProduceResponse::default()];
+                let topics = [TopicProduceResponse {
+                    name: "plant.a",
+                    partition_responses: partitions[..].into(),
+                    ..Default::default()
+                }];
+                ProduceResponse { responses: topics[..].into(), ..Default::default() }
                     .encode_to_vec(version)
             }
             ApiKey::SASL_AUTHENTICATE if version > 0 => {

@@ -30,13 +30,14 @@ pub struct Client {
 }
 
 impl Client {
-    pub fn new(world: &World) -> Self {
+    /// Returns a client that logs in by itself only if neither the gateway does so nor `is_merged` is `true`.
+    pub fn new(world: &World, is_merged: bool) -> Self {
         let choices = &world.choices;
         let mut apis = Vec::new();
         if choices.flag() {
             apis.push((ApiKey::API_VERSIONS, 0..=5));
         }
-        if !world.has_login && choices.flag() {
+        if !world.has_login && !is_merged && choices.flag() {
             apis.extend([(ApiKey::SASL_HANDSHAKE, 1..=1), (ApiKey::SASL_AUTHENTICATE, 0..=2)]);
         }
         for _ in 0..choices.within(0..8) {

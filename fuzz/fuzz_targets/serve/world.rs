@@ -12,7 +12,7 @@ use std::task::{Context, Poll, Waker};
 pub const HOST: &str = "gateway.plant.example";
 pub const PASSWORD: &str = "the gateway's password";
 pub const PORTS: RangeInclusive<u16> = 19_000..=19_000 + MAX_BROKERS as u16;
-const MAX_BROKERS: usize = 4;
+pub const MAX_BROKERS: usize = 4;
 
 /// No chain of timeouts lasts this long, but the longest delay of a peer does.
 const MAX_RUN_MS: u64 = 1 << 30;
