@@ -55,7 +55,8 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         let is_open = self.end.is_none() && responses.is_ok();
         let requests = if is_open { self.gateway.pass_requests(program) } else { Ok(()) };
         self.deadline.update(ended, self.gateway.responses_due(), site.now_ms());
-        if merges && ended > 0 {
+        // A response that stops the gateway at its start is no longer due either, but has not passed.
+        if merges && ended > 0 && responses.is_ok() {
             self.merging.handle_response_end();
         }
         // The gate shuts after each request, so at most one has ended.

@@ -43,6 +43,8 @@ pub(super) struct Cluster {
     pub(super) refusing: Option<i32>,
     /// An API, and the body of a response after which the broker closes the connection.
     pub(super) last_response: Option<(ApiKey, Vec<u8>)>,
+    /// An API whose responses have a wrong correlation id.
+    pub(super) misnumbered: Option<ApiKey>,
     /// The most bytes of one read.
     pub(super) read_len: usize,
     pub(super) latency_ms: u64,
@@ -97,7 +99,8 @@ impl Cluster {
     }
 
     fn response(&self, ids: RequestIds) -> Vec<u8> {
-        let (version, id) = (ids.api_version, ids.correlation_id);
+        let version = ids.api_version;
+        let id = ids.correlation_id ^ i32::from(self.misnumbered == Some(ids.api_key));
         match ids.api_key {
             ApiKey::API_VERSIONS => {
                 let apis = (0..50).map(|key| api_versions::ApiVersion::new(ApiKey(key), 0..=99));

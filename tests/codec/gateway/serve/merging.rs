@@ -122,6 +122,16 @@ fn a_refused_or_unfinished_request_does_not_end_but_earlier_ones_get_their_respo
 }
 
 #[test]
+fn a_response_with_a_wrong_correlation_id_does_not_end() {
+    let world = world();
+    world.cluster().misnumbered = Some(ApiKey::FETCH);
+    let (end, replies) = merge(&world, [record(1), fetch()].map(|it| (0, it)));
+    assert!(matches!(end, End::Stopped(stop) if stop.reason == StopReason::UnexpectedResponse));
+    assert_eq!(ends(&replies[..1]), [None]);
+    assert!(replies[1].bytes.is_empty() && replies[1].end.is_none());
+}
+
+#[test]
 fn a_client_that_leaves_within_a_request_does_not_shorten_the_wait_of_others() {
     let world = world();
     world.cluster().delay_ms = 100_000;
