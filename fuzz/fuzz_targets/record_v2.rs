@@ -1,12 +1,14 @@
 //! The iterator and the decoder must return the same records of a batch, whatever the pieces in
-//! which its bytes come.
+//! which its bytes come. If a server stores the batch, consumers must be able to read it.
 //!
 //! The first byte of the input selects whether to correct length, magic byte and checksum, so that
 //! more than the header is tested. A list of piece sizes with its length comes next, and then the
 //! batch.
 #![no_main]
 
-use kafka_codec::record::{Compression, RecordBatch, RecordBatchMut};
+use kafka_codec::Records;
+use kafka_codec::api::produce::PartitionProduceData;
+use kafka_codec::record::{Compression, RecordBatch, RecordBatchMut, ValidationOptions};
 use kafka_codec_fuzz::{in_pieces, owned, take};
 use libfuzzer_sys::fuzz_target;
 
@@ -17,6 +19,7 @@ fuzz_target!(|input: &[u8]| {
     if mend % 2 == 0 {
         mended(&mut bytes);
     }
+    check_stored(&bytes);
     let whole = in_pieces(&bytes, &[]);
     assert_eq!(whole, in_pieces(&bytes, sizes), "in pieces");
     let Ok((batch, rest)) = RecordBatch::decode_prefix(&bytes) else {
@@ -44,6 +47,19 @@ fuzz_target!(|input: &[u8]| {
     assert_eq!(records, streamed.records);
     assert_eq!(fault.is_some(), streamed.fault.is_some(), "{fault:?} {:?}", streamed.fault);
 });
+
+fn check_stored(bytes: &[u8]) {
+    let partition = PartitionProduceData { records: Some(Records(bytes)), ..Default::default() };
+    let mut buffer = vec![0; 1 << 16];
+    let Ok(stored) = partition.validate_into(ValidationOptions::new(7, 40), &mut buffer) else {
+        return;
+    };
+    assert_eq!(stored.verify_crc(), Ok(()));
+    let mut unpacked = vec![0; 1 << 16];
+    let records = stored.records_with(&mut unpacked).expect("decompresses");
+    let offsets = records.map(|record| record.expect("is valid").offset);
+    assert!(offsets.eq(40..stored.next_offset()));
+}
 
 fn mended(bytes: &mut [u8]) {
     let length = (bytes.len() as u32).saturating_sub(12).to_be_bytes();
