@@ -51,9 +51,10 @@ impl ValidationOptions {
 impl<'a> PartitionProduceData<'a> {
     /// Checks the batch that a client sends to the partition, and writes it to the start of `buffer` as a broker stores it.
     ///
-    /// A right checksum does not show that consumers can read a batch, so this reads all records. It also refuses the forms of
-    /// compression that this crate can read and Java's consumer cannot. The copy gets the offset and the leader epoch in
-    /// `options`. It has the type `CreateTime` and the highest timestamp of its records, whatever the client claims.
+    /// A right checksum does not show that consumers can read a batch, so this reads all records. It also refuses forms of
+    /// compression that this crate can read and Java's consumer cannot, such as LZ4 with linked blocks. The copy gets the offset
+    /// and the leader epoch in `options`. It has the type `CreateTime` and the highest timestamp of its records, whatever the
+    /// client claims.
     ///
     /// `buffer` has to hold the batch or its decompressed records, whichever is larger. So its size is your limit against a small
     /// batch that holds gigabytes of zeros. Each compression that you accept needs its Cargo feature.
