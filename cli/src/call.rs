@@ -21,7 +21,7 @@ use std::process::ExitCode;
 /// and missing lists of topics or settings mean all of them: `call localhost:9092 Metadata` lists all topics.
 ///
 /// A warning on standard error names each missing field whose default does harm, and records without a timestamp. The
-/// request is sent unchanged. To end the warning about a field, set it, even to its default.
+/// request is sent unchanged. To end the warning about a field, set it, even to its default. A timestamp has to be a time.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Args {
     /// Address of the broker, such as `localhost:9092`
