@@ -114,6 +114,18 @@ fn what_java_reads_is_stored() {
     }
 }
 
+/// The client of Kafka 4.4 stops at an empty block. Its brokers refuse these batches, but those of Kafka 3.9 do not refuse both.
+#[test]
+fn an_empty_lz4_block_before_the_records_is_refused() {
+    // The header of the frame has 7 bytes.
+    let stored = |frame: &[u8]| [&frame[..7], endings::LZ4_EMPTY_BLOCK, &frame[7..]].concat();
+    let compressed = |frame: &[u8]| [&frame[..7], &[1, 0, 0, 0, 0], &frame[7..]].concat();
+    for wrong in [endings::lz4("stored", stored), endings::lz4("compressed", compressed)] {
+        let result = validate_compressed(&letters(0, 10, 100), wrong);
+        assert_eq!(result, Err(BatchRefusal::MalformedCompression), "{}", wrong.name);
+    }
+}
+
 /// The reference implementation of Zstandard, with the binary logarithms of the window that it uses and of the one that it declares.
 struct Reference(u8, u8);
 

@@ -128,12 +128,6 @@ pub(crate) fn assert_refusals_are_those_of_kafka(
         assert_eq!(produce(kafka, topic, &wrong), Err(unreadable), "{name}");
     }
 
-    // Java takes an empty block for the end of the records.
-    for empty in [stored(&[]), vec![1, 0, 0, 0, 0]] {
-        let frame = lz4_frame(0x60, &[empty, stored(records)]);
-        assert!(produce(kafka, topic, &with_body(right, Compression::Lz4, &frame)).is_err());
-    }
-
     let zstd = zstd(&[zstd_frame(window(17, 0), records)]);
     assert_eq!(send::<6>(kafka, -1, topic, &zstd), Err(ErrorCode::UnsupportedCompressionType));
     for acks in [2, -2] {
