@@ -188,6 +188,7 @@ impl Server {
         request: &Request<'_>,
         buffer: &'b mut [u8],
     ) -> kafka_codec::Result<&'b [u8]> {
+        // In version 0, the key is the id of a group.
         if request.decode::<FindCoordinatorRequest>()?.key.is_empty() {
             return request.refuse(ErrorCode::CoordinatorNotAvailable, buffer);
         }
@@ -243,8 +244,10 @@ impl Server {
         topic: &str,
         partition: &PartitionProduceData<'_>,
     ) -> Result<i64, Refusal> {
-        exists(partition.index).map_err(|error| Refusal(error, None))?;
+        check_partition(partition.index).map_err(|error| Refusal(error, None))?;
         let mut buffer = vec![0; LARGEST_UNPACKED];
+        // The batch gets its offset while it is checked, so other clients wait for its decompression. A busy server needs a lock
+        // for each partition.
         let mut logs = self.topics.lock().unwrap();
         let options = ValidationOptions::new(version, logs.get(topic).map_or(0, end));
         let batch = partition.validate_into(options, &mut buffer)?;
@@ -277,7 +280,7 @@ impl Server {
                     time => first_since(log, time).unwrap_or((-1, -1)),
                 };
                 let partition_index = partition.partition_index;
-                let error_code = exists(partition_index).err().map_or(0, ErrorCode::code);
+                let error_code = check_partition(partition_index).err().map_or(0, ErrorCode::code);
                 compose!(ListOffsetsPartitionResponse {
                     partition_index,
                     error_code,
@@ -318,7 +321,7 @@ impl Server {
                 let (from, end) = (partition.fetch_offset, end(log));
                 let out_of_range =
                     (!(0..=end).contains(&from)).then_some(ErrorCode::OffsetOutOfRange);
-                let error = exists(partition.partition).err().or(out_of_range);
+                let error = check_partition(partition.partition).err().or(out_of_range);
                 let batch = match error {
                     None => log.range(from + 1..).next().map(|(_, batch)| batch),
                     Some(_) => None,
@@ -357,7 +360,7 @@ impl Server {
 }
 
 /// Fails for any partition but 0, which each topic has.
-fn exists(partition: i32) -> Result<(), ErrorCode> {
+fn check_partition(partition: i32) -> Result<(), ErrorCode> {
     if partition == 0 { Ok(()) } else { Err(ErrorCode::UnknownTopicOrPartition) }
 }
 

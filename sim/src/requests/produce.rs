@@ -256,8 +256,7 @@ fn only_batch(records: &[u8], version: i16) -> Result<RecordBatch<'_>> {
 /// Returns the batch as the log stores it, or the error with which Kafka refuses it.
 fn validate(batch: &RecordBatch, options: ValidationOptions) -> Result<Vec<u8>> {
     let partition = new!(PartitionProduceData { records: Some(Records(batch.bytes())) });
-    let ratio = if batch.compression() == Compression::None { 1 } else { 4 };
-    let mut buffer = vec![0; ratio * batch.bytes().len()];
+    let mut buffer = vec![0; 4 * batch.bytes().len()];
     loop {
         match partition.validate_into(options, &mut buffer) {
             Ok(stored) => return Ok(stored.bytes().to_vec()),

@@ -16,15 +16,15 @@ impl Lz4 {
     ) -> Result<usize> {
         let mut codec = Self::STANDARD;
         let len = codec.decompress(input, output)?;
-        if codec.open(input).is_some_and(suits_java) { Ok(len) } else { Err(malformed(0)) }
+        if codec.open(input).is_some_and(is_read_by_java) { Ok(len) } else { Err(malformed(0)) }
     }
 }
 
 /// Returns `true` if Java reads all content of a frame, which this crate has decompressed.
-fn suits_java(mut frame: Frame<'_>) -> bool {
+fn is_read_by_java(mut frame: Frame<'_>) -> bool {
     loop {
         match frame.next_block() {
-            // A block can be incomplete only after an end mark of Java's.
+            // In a valid frame, `None` is the end mark `00 00 00 80`, which lacks the checksum that a block would have.
             Some(Block::End) | None => return true,
             // Java takes an empty stored block for the end.
             Some(Block::Stored([])) => return !frame.has_end() || frame.content_len() == 0,
@@ -38,8 +38,8 @@ fn suits_java(mut frame: Frame<'_>) -> bool {
     }
 }
 
-/// Returns `true` if a block has content, and the margins that let the reference implementation copy whole words. That one
-/// decompresses to a buffer of `room` bytes.
+/// Returns `true` if a block has content, and the margins that the reference implementation needs to copy whole words. `room`
+/// is the size of Java's buffer for the decompressed block.
 fn has_margins(mut bytes: &[u8], room: usize) -> bool {
     /// The number of literals that have to follow the last match.
     const LAST_LITERALS: usize = 5;

@@ -5,6 +5,7 @@ pub(super) const MAGIC: [u8; 4] = 0xfd2f_b528u32.to_le_bytes();
 pub(super) const MAX_BLOCK: usize = 128 * 1024;
 
 /// A frame whose header has been read.
+#[derive(Clone, Copy)]
 pub(super) struct Frame<'a> {
     /// The decompressed size, if the header has it.
     pub(super) content_len: Option<u64>,

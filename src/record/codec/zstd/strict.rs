@@ -50,7 +50,7 @@ impl ZstdDecoder {
 fn frames(mut input: &[u8]) -> impl Iterator<Item = Frame<'_>> {
     core::iter::from_fn(move || {
         let frame = Frame::open(input)?;
-        input = Frame::open(input).and_then(Frame::skip).unwrap_or_default();
+        input = frame.skip().unwrap_or_default();
         Some(frame)
     })
 }
