@@ -15,7 +15,6 @@ use kafka_codec::ApiKey;
 use kafka_sim::{Cluster, Effect, Fault, Mechanism, Settings, Stream};
 use std::cell::RefCell;
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::Ipv4Addr;
 
 /// The topic for readings, with a partition on each broker.
 pub const UP: &str = "plant.up";
@@ -52,8 +51,11 @@ pub fn cluster(setup: Setup) -> Cluster {
     for number in 0..setup.forbidden_topics {
         cluster.create_topic(&format!("office.topic-{number}"), setup.brokers.into());
     }
-    (0..setup.backlog)
-        .for_each(|number| cluster.append(DOWN, 0, None, format!("{number:01000}").as_bytes()));
+    for number in 0..setup.backlog {
+        let mut value = format!("{number:01000}").into_bytes();
+        value.resize(1_000 * setup.record_kb, b' ');
+        cluster.append(DOWN, 0, None, &value);
+    }
     cluster
 }
 
@@ -70,6 +72,7 @@ pub async fn accept(site: &Site, cloud: Stack<'_>, port: u16) {
         // TLS takes one round trip. SCRAM takes three, which only the gateway really makes.
         Timer::after_millis(site.setup.round_trip_ms * if site.setup.is_direct { 4 } else { 1 })
             .await;
+        site.gateway_processor.compute(site.setup.handshake_ms);
         match site.oracle.get() {
             Some(oracle) => bridge(&mut socket, Tap::new(site, oracle, port, stream)).await,
             None => bridge(&mut socket, stream).await,
@@ -137,21 +140,23 @@ pub async fn retry<T>(mut attempt: impl FnMut() -> io::Result<T>) -> io::Result<
     }
 }
 
-/// Resolves every name to `address`.
-pub async fn serve_dns(cloud: Stack<'_>, address: Ipv4Addr) {
-    const FLAGS_AND_COUNTS: &[u8] = &[0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0];
+/// Gives each query the site's [`dns_response`](Site::dns_response).
+pub async fn serve_dns(site: &Site, node: Stack<'_>) {
     /// A pointer to the question's name, type A, class IN, a lifetime, and the length of the address.
     const ANSWER: &[u8] = &[0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4];
     let [received, sent] = &mut [[PacketMetadata::EMPTY; 16]; 2];
     let [incoming, outgoing, query] = &mut [[0; 1_024]; 3];
-    let mut socket = UdpSocket::new(cloud, received, incoming, sent, outgoing);
+    let mut socket = UdpSocket::new(node, received, incoming, sent, outgoing);
     socket.bind(53).unwrap();
     loop {
         let (len, client) = socket.recv_from(query).await.unwrap();
         let (id, question) = (&query[..2], &query[12..len]);
-        socket
-            .send_to(&[id, FLAGS_AND_COUNTS, question, ANSWER, &address.octets()].concat(), client)
-            .await
-            .unwrap();
+        let (code, answer) = match site.dns_response.get() {
+            Some(Ok(address)) => (0, [ANSWER, &address.octets()].concat()),
+            Some(Err(code)) => (u8::from(code), Vec::new()),
+            None => continue,
+        };
+        let flags_and_counts = [0x81, 0x80 | code, 0, 1, 0, u8::from(code == 0), 0, 0, 0, 0];
+        socket.send_to(&[id, &flags_and_counts, question, &answer].concat(), client).await.unwrap();
     }
 }

@@ -1,5 +1,6 @@
 //! A site in virtual time: the gateway and each device have a network stack and an address, and kafka-sim is behind a router
-//! and a link with a delay, a limited rate and seeded loss. Computing takes no time, and TLS appears only as its round trip.
+//! and a link with a delay, a limited rate and seeded loss. TLS appears only as its round trip, and as the time for
+//! which a handshake has the gateway's processor. Nothing else takes time to compute.
 //!
 //! This is a board like any other, so a process can run only one gateway. Each case therefore gets a process.
 
@@ -13,6 +14,7 @@ mod linux;
 mod live;
 mod network;
 mod peer;
+mod processor;
 mod random;
 mod setup;
 mod site;

@@ -11,8 +11,10 @@ Options, with their defaults:
   lan=0         The frames of 1,000 that the local network loses
   acks=0        The ms, up to 500, by which clients delay TCP's acknowledgement of a lone segment
   produce=0     The ms that a broker takes for each Produce
+  handshake=0   The ms for which each handshake has the gateway's processor. A Pico W takes 1800 with P-256
   brokers=3     Each leads a partition of plant.up  direct=0    With 1, clients do without the gateway
-  backlog=0     The 1 KB records in plant.down      forbidden=0 Further topics that the filter forbids
+  backlog=0     The records in plant.down           kb=1        The KB of each, up to 1000
+  forbidden=0   Further topics that the filter forbids
   sensors=0     Up to 120 with kafka-sensor         edges=0     Up to 120 devices with kafka-edge
   every=5000    The ms between their readings       together=0  With 1, they all wake at the same time
   commands=0    With 1, the edges also consume      power=0     The mean seconds until one loses power, or never
@@ -25,6 +27,9 @@ A power cut lasts up to ten minutes, which the delays include, and cannot be com
 `upload` and `download` also take linux=1, with which they run in real time, and the brokers use Linux's TCP in place of smoltcp.
 That needs python3, ip, user namespaces and /dev/net/tun, and cannot be combined with `direct`.";
 
+/// The time for which a Raspberry Pi Pico W computes in a handshake with P-256.
+pub const PICO_W_HANDSHAKE_MS: u64 = 1_800;
+
 /// The shape of a site. [`OPTIONS`] explains the fields.
 #[derive(Clone, Copy)]
 pub struct Setup {
@@ -36,9 +41,11 @@ pub struct Setup {
     pub local_loss_per_mille: u64,
     pub ack_delay_ms: u64,
     pub produce_ms: u64,
+    pub handshake_ms: u64,
     pub brokers: u16,
     pub is_direct: bool,
     pub backlog: u64,
+    pub record_kb: usize,
     pub forbidden_topics: u64,
     pub sensors: u64,
     pub edges: u64,
@@ -72,9 +79,11 @@ impl Default for Setup {
             local_loss_per_mille: 0,
             ack_delay_ms: 0,
             produce_ms: 0,
+            handshake_ms: 0,
             brokers: 3,
             is_direct: false,
             backlog: 0,
+            record_kb: 1,
             forbidden_topics: 0,
             sensors: 0,
             edges: 0,
@@ -113,9 +122,11 @@ impl Setup {
                 ("lan", value @ ..=1_000) => setup.local_loss_per_mille = value,
                 ("acks", value @ ..=500) => setup.ack_delay_ms = value,
                 ("produce", value @ ..=60_000) => setup.produce_ms = value,
+                ("handshake", value @ ..=60_000) => setup.handshake_ms = value,
                 ("brokers", value @ 1..=100) => setup.brokers = value as u16,
                 ("direct", value) => setup.is_direct = value > 0,
                 ("backlog", value) => setup.backlog = value,
+                ("kb", value @ 1..=1_000) => setup.record_kb = value as usize,
                 ("forbidden", value) => setup.forbidden_topics = value,
                 ("sensors", value @ ..=120) => setup.sensors = value,
                 ("edges", value @ ..=120) => setup.edges = value,

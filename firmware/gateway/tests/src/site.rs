@@ -3,9 +3,10 @@
 use crate::clock::{self, now};
 use crate::cloud;
 use crate::network::{CLOUD, ENTRANCE, Interface, Network, ROUTER, address};
+use crate::processor::{Owner, Processor};
 use crate::random::Oracle;
 use crate::setup::Setup;
-use embassy_executor::{Spawner, raw::Executor};
+use embassy_executor::Spawner;
 use embassy_futures::select::select;
 use embassy_net::{Config, ConfigV4, Ipv4Cidr, Stack, StackResources, StaticConfigV4};
 use embassy_time::Timer;
@@ -16,6 +17,7 @@ use kafka_codec::api::{
     create_delegation_token::CreateDelegationTokenRequest, sasl_handshake::SaslHandshakeRequest,
 };
 use kafka_sim::Cluster;
+use smoltcp::wire::DnsRcode;
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeSet;
 use std::future::poll_fn;
@@ -37,12 +39,14 @@ pub struct Site {
     pub gateway: OnceCell<Stack<'static>>,
     /// The judge of all frames at the brokers, once random clients run.
     pub oracle: OnceCell<Oracle>,
+    pub gateway_processor: Processor,
+    /// The address that the DNS servers give for every name, or their error code. With `None`, they are silent.
+    pub dns_response: Cell<Option<Result<Ipv4Addr, DnsRcode>>>,
     spawner: Spawner,
     last_node: Cell<u8>,
 }
 
 thread_local! {
-    static IS_TASK_READY: Cell<bool> = const { Cell::new(false) };
     static LOG: RefCell<Vec<String>> = RefCell::default();
 }
 
@@ -52,18 +56,20 @@ impl Setup {
         fastrand::seed(self.seed);
         log::set_logger(&Log).expect("a process has one site");
         log::set_max_level(log::LevelFilter::Info);
-        let executor = &*leak(Executor::new(std::ptr::null_mut()));
+        let processor = Processor::new(Owner::Others);
         let site = &*leak(Site {
             setup: self,
             cluster: cloud::cluster(self),
             network: RefCell::new(Network::new(self)),
             gateway: OnceCell::new(),
             oracle: OnceCell::new(),
-            spawner: executor.spawner(),
+            gateway_processor: Processor::new(Owner::Gateway),
+            dns_response: Cell::new(Some(Ok(self.cloud_address()))),
+            spawner: processor.spawner(),
             last_node: Cell::new(ENTRANCE),
         });
         let cloud = site.boot::<512>(CLOUD, fastrand::u64(..));
-        site.spawn(cloud::serve_dns(cloud, self.cloud_address()));
+        site.spawn(cloud::serve_dns(site, cloud));
         if self.has_linux_tcp {
             crate::linux::listen(site);
         }
@@ -84,17 +90,17 @@ impl Setup {
             for port in site.network.borrow_mut().step() {
                 site.spawn(cloud::accept(site, cloud, port));
             }
-            for round in (0..).take_while(|_| IS_TASK_READY.take()) {
+            for round in (0..).take_while(|_| processor.poll() | site.gateway_processor.poll()) {
                 assert!(round < 10_000, "a task spins");
-                // SAFETY: no task polls the executor, so this call is not reentrant.
-                unsafe { executor.poll() }
             }
             // There may be no timer left to advance to.
             if is_done.get() {
                 return;
             }
             let before = now();
-            clock::advance(site.network.borrow().next_step());
+            clock::advance(
+                site.network.borrow().next_step().min(site.gateway_processor.next_step()),
+            );
             site.cluster.advance(Duration::from_millis(now() - before));
             if self.is_live {
                 std::thread::sleep(Duration::from_millis(now()).saturating_sub(start.elapsed()));
@@ -107,10 +113,6 @@ impl Setup {
 
 impl Site {
     pub fn spawn(&self, future: impl Future<Output = ()> + 'static) {
-        #[embassy_executor::task(pool_size = 2_048)]
-        async fn task(future: Pin<Box<dyn Future<Output = ()>>>) {
-            future.await
-        }
         self.spawner.spawn(task(Box::pin(future)).unwrap());
     }
 
@@ -182,7 +184,7 @@ impl Site {
     fn start_gateway(&'static self) {
         if self.setup.has_local_dns_server {
             let server = self.boot::<2>(DNS_SERVER, 0);
-            self.spawn(cloud::serve_dns(server, self.setup.cloud_address()));
+            self.spawn(cloud::serve_dns(self, server));
         }
         self.network.borrow_mut().switch_on(ENTRANCE);
         let interface = Interface { network: &self.network, node: ENTRANCE };
@@ -195,7 +197,8 @@ impl Site {
         let gateway = Gateway::new(interface, fastrand::fill).with_apis(apis);
         _ = self.gateway.set(gateway.network());
         self.configure_gateway(ENTRANCE);
-        self.spawn(async { gateway.run(self.spawner, || {}).await });
+        let spawner = self.gateway_processor.spawner();
+        spawner.spawn(task(Box::pin(async move { gateway.run(spawner, || {}).await })).unwrap());
     }
 
     async fn let_nat_forget(&self) {
@@ -206,6 +209,11 @@ impl Site {
     }
 }
 
+#[embassy_executor::task(pool_size = 2_048)]
+async fn task(future: Pin<Box<dyn Future<Output = ()>>>) {
+    future.await
+}
+
 fn config(own: Ipv4Addr, dns_servers: &[Ipv4Addr]) -> StaticConfigV4 {
     let dns_servers = dns_servers.iter().copied().collect();
     StaticConfigV4 { address: Ipv4Cidr::new(own, 24), gateway: Some(address(ROUTER)), dns_servers }
@@ -213,12 +221,6 @@ fn config(own: Ipv4Addr, dns_servers: &[Ipv4Addr]) -> StaticConfigV4 {
 
 pub fn leak<T>(value: T) -> &'static mut T {
     Box::leak(Box::new(value))
-}
-
-// SAFETY: the executor has no platform here, so nothing else defines this symbol.
-#[unsafe(export_name = "__pender")]
-fn note_ready_task(_: *mut ()) {
-    IS_TASK_READY.set(true);
 }
 
 struct Log;
