@@ -179,7 +179,7 @@ struct Outcome<'a> {
 impl Drop for Outcome<'_> {
     fn drop(&mut self) {
         if let Some(cause) = self.failure {
-            self.names.forget(self.host);
+            self.names.doubt(self.host);
             log::unreachable(self.host, self.port, cause);
         }
     }

@@ -11,6 +11,7 @@ macro_rules! cases {
     };
 }
 
+mod dns;
 mod fairness;
 mod isolation;
 mod load;
@@ -24,6 +25,7 @@ pub fn all() -> impl Iterator<Item = Case> {
         load::CASES,
         isolation::CASES,
         fairness::CASES,
+        dns::CASES,
         operation::CASES,
         network::CASES,
         log::CASES,
