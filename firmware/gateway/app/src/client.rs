@@ -3,6 +3,7 @@
 use crate::cut::Cut;
 use crate::door::{Ends, sleep};
 use crate::request::{HEAD_LEN, Head, Next, Refusal, Request};
+use crate::schedule::PENALTY;
 use crate::settings::SOCKETS;
 use crate::{Shared, log};
 use core::future::poll_fn;
@@ -16,8 +17,6 @@ pub const BUFFER: usize = 512;
 const START_TIMEOUT_MS: u16 = 30_000;
 /// The time for which a busy client keeps its socket although others wait for one.
 const MIN_STAY: Duration = Duration::from_secs(15);
-/// The delay for the next socket of an address whose client has cost a connection.
-pub const PENALTY_MS: u32 = 5_000;
 
 pub type Buffers = [[u8; BUFFER]; 2];
 
@@ -55,7 +54,7 @@ pub async fn run(shared: &'static Shared, index: u8, buffers: &'static mut Buffe
         let stays_until = Instant::now() + MIN_STAY;
         let address = *ends.address.ip();
         if shared.pool.borrow_mut().handle_arrival(address) {
-            sleep(PENALTY_MS).await;
+            sleep(PENALTY as u32).await;
         }
         let mut client = ClientSocket {
             socket,

@@ -1,4 +1,4 @@
-//! The task of a connection to a broker. It merges its clients into the one of `Gateway::serve`.
+//! The task of a connection to a broker. `Gateway::serve` sees the requests of all its clients as those of one client.
 
 use crate::pool::Pool;
 use crate::schedule::IN_FLIGHT;
@@ -65,7 +65,7 @@ impl Read for Clients {
     fn read(&mut self, buffer: &mut [u8]) -> impl Future<Output = Result<usize, Infallible>> {
         let clients = *self;
         self.until(move |pool, task| {
-            // Bytes of a client make `serve` cancel its read from the broker.
+            // When a client has bytes, `serve` cancels its read from the broker, which TLS does not survive within a record.
             #[cfg(tls)]
             if clients.shared.records[clients.index].get().is_within_record() {
                 return Poll::Pending;

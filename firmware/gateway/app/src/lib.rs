@@ -33,7 +33,7 @@ use embassy_executor::Spawner;
 use embassy_futures::join::join;
 use embassy_net::driver::Driver;
 use embassy_net::{Config, Runner, Stack, StackResources};
-use embassy_time::Timer;
+use embassy_time::{Instant, Timer};
 use firmware_basics::{Random, RngCore};
 use interface::{Interface, Neighbours};
 use kafka_codec::gateway::Brokers;
@@ -128,9 +128,11 @@ impl<D: Driver> Gateway<D> {
         self.shared.spawn(spawner);
         let ticks = async {
             loop {
+                let start = Instant::now();
                 Timer::after_millis(schedule::TICK).await;
                 self.shared.neighbours.configure(self.shared.network.config_v4().as_ref());
-                self.shared.pool.borrow_mut().tick(self.shared.door.is_anyone_overdue());
+                let lacks_sockets = self.shared.door.is_anyone_overdue();
+                self.shared.pool.borrow_mut().tick(start.elapsed().as_millis(), lacks_sockets);
                 feed_watchdog();
             }
         };

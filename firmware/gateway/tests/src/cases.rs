@@ -12,7 +12,9 @@ macro_rules! cases {
 }
 
 mod dns;
+mod downloads;
 mod fairness;
+mod handshakes;
 mod isolation;
 mod load;
 mod log;
@@ -25,6 +27,8 @@ pub fn all() -> impl Iterator<Item = Case> {
         load::CASES,
         isolation::CASES,
         fairness::CASES,
+        downloads::CASES,
+        handshakes::CASES,
         dns::CASES,
         operation::CASES,
         network::CASES,

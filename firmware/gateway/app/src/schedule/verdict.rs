@@ -19,7 +19,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
     /// Returns the reason for which a client that waits or has requests in flight loses its socket.
     pub fn client_verdict(&self, client: u8, conduct: Conduct) -> Option<Cut> {
         let Some(index) = self.connection_of(client) else {
-            // Responding to clients that have timed out would make further ones time out.
+            // A request whose client has timed out would only delay the others, until they time out too.
             let is_useless = conduct == Conduct::Left { has_records: false }
                 && self.queue.contains(&client)
                 && self.now - self.client(client).since >= OVERDUE;
@@ -44,7 +44,8 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             (State::Wanted, None) => Some(Cut::Moved),
             (State::Wanted, Some(_)) => Some(Cut::LongPoll),
             (_, None) => None,
-            // Even with nobody overdue, a connection that a router has forgotten makes the others change brokers all the time.
+            // A router may have forgotten this connection. Keeping it would make the remaining ones change brokers all the
+            // time, so it is dropped even if no client is overdue.
             _ if is_unwanted && (self.is_download(index) || self.silence(index) >= SILENCE) => {
                 Some(Cut::Unwanted)
             }
@@ -54,8 +55,8 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         }
     }
 
-    /// Returns `true` if a client's records go on waiting after a failed attempt to connect. While no broker responds, the link
-    /// may only have faded, and a client with acks 0 would not repeat them.
+    /// Returns `true` if a client with records keeps its socket although the attempt to connect to its broker has failed. If
+    /// no other broker responds either, the link may only have faded, and a reset would lose the records with acks 0.
     pub fn outlasts_failure(&self, client: u8) -> bool {
         self.now - self.heard_at >= SILENCE && self.now - self.client(client).since < BROKER_TIMEOUT
     }
@@ -64,15 +65,16 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         self.connections[index].work() == Some(Kind::Download)
     }
 
-    /// Returns the time for which a broker has been silent without a reason of its own.
+    /// Returns the time for which a broker has owed bytes of a handshake or a response. A Fetch's `max_wait_ms` does not count,
+    /// and neither does a join, which waits for the group's other members.
     pub fn lateness(&self, index: usize) -> Ms {
         let connection = &self.connections[index];
         let is_owed = connection.work().is_some_and(|kind| kind != Kind::Join);
         if is_owed || connection.state == State::Opening { self.silence(index) } else { 0 }
     }
 
-    /// Returns the connection whose download has come least far, among those that exceed a share and have no other
-    /// client behind them.
+    /// Returns the connection to drop if there are more downloads than a share allows: the one that has received the fewest
+    /// bytes. A connection on which other clients have requests in flight is never chosen.
     fn excess_download(&self) -> Option<usize> {
         let exceeds_share = |address| self.room_for(address, Kind::Download) < 0;
         (0..N)

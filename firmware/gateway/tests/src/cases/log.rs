@@ -15,6 +15,7 @@ cases![
     each_vanished_client_has_a_line,
     a_client_that_makes_room_has_a_line,
     a_cut_long_poll_has_a_line,
+    the_only_client_has_a_line_if_it_stops_reading,
     many_cuts_keep_the_limit_of_one_a_minute,
     an_idle_consumer_of_six_leaders_names_its_setting,
     a_client_that_leaves_during_a_long_response_has_a_warning,
@@ -75,6 +76,17 @@ fn a_cut_long_poll_has_a_line(setup: Setup) {
         }
         let cut = consumers.iter().filter(|consumer| !consumer.0.may_send()).count();
         assert_eq!((cut, site.logged("its long poll keeps others waiting")), (1, 1));
+    });
+}
+
+fn the_only_client_has_a_line_if_it_stops_reading(setup: Setup) {
+    Setup { backlog: 1, record_kb: 100, ..setup }.run(async |site| {
+        let mut peer = Peer::new(site, site.port_of(DOWN, 0)).await;
+        peer.send(&fetch(DOWN, 0, 0, 0)).await;
+        Timer::after_secs(40).await;
+        assert_eq!(peer.receive().await, None);
+        let line = "WARN client 127.0.0.2: the client has stalled";
+        assert_eq!((site.logged(line), site.logged("WARN")), (1, 1));
     });
 }
 
