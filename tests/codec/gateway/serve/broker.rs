@@ -54,8 +54,10 @@ pub(super) struct Cluster {
     pub(super) queue_rate: Option<usize>,
     /// `true` if the transport cannot close its sending side.
     pub(super) lacks_shutdown: bool,
-    /// `true` if the transport can be written to while a response is due.
+    /// `true` if the transport stays usable after a read is cancelled while a response is due.
     pub(super) survives_cancelled_reads: bool,
+    /// The number of request bytes that the sockets hold while the broker is blocked on a large response. Defaults to 0.
+    pub(super) socket_capacity: usize,
     /// The fault of each new connection.
     pub(super) fault: Fault,
 }
@@ -172,6 +174,10 @@ fn expected_id(request: &[u8]) -> Option<i32> {
     Some(request.node_id).filter(|id| *id >= 0)
 }
 
+fn len_of(queue: &VecDeque<(u64, Vec<u8>)>) -> usize {
+    queue.iter().map(|(_, bytes)| bytes.len()).sum()
+}
+
 fn default<T: Default>() -> T {
     T::default()
 }
@@ -186,6 +192,8 @@ pub(super) struct Connection<'w> {
     incoming: VecDeque<(u64, Vec<u8>)>,
     /// The start of the next request.
     arrived: Vec<u8>,
+    /// The number of bytes written after the last request that the broker has handled while it was not blocked.
+    backlog: usize,
     /// The time at which the session ends, if the broker demands a login.
     session_end: u64,
     is_closed: bool,
@@ -214,6 +222,7 @@ impl<'w> Connection<'w> {
             outgoing: VecDeque::new(),
             incoming: VecDeque::new(),
             arrived: Vec::new(),
+            backlog: 0,
             session_end: 0,
             is_closed: host == Host::Closing,
             end_at: None,
@@ -237,6 +246,22 @@ impl<'w> Connection<'w> {
         start + cluster.queue_rate.map_or(0, |rate| (len / rate) as u64)
     }
 
+    /// Returns `true` if the unread responses are large enough to block a broker in its write.
+    fn is_blocked(&self) -> bool {
+        len_of(&self.incoming) >= 1_000
+    }
+
+    /// Panics if the sockets cannot hold the requests after a large response. The gateway would then be blocked in a write
+    /// too, and neither side would read.
+    fn assert_no_deadlock(&self) {
+        let (backlog, capacity) = (self.backlog, self.world.cluster().socket_capacity);
+        assert!(
+            !self.is_blocked() || backlog <= capacity,
+            "a broker does not read while it writes a large response: \
+             {backlog} bytes follow it, and the sockets hold {capacity}"
+        );
+    }
+
     /// Lets the broker handle the requests that have arrived.
     fn catch_up(&mut self) {
         self.is_closed |= self.world.cluster().hosts.get(&self.name) != Some(&self.host);
@@ -245,6 +270,10 @@ impl<'w> Connection<'w> {
             self.arrived.extend(bytes);
             for request in frames(&self.arrived.clone()) {
                 self.arrived.drain(..4 + request.len());
+                if !self.is_blocked() {
+                    self.backlog =
+                        self.arrived.len() + len_of(&self.outgoing) + self.unflushed.len();
+                }
                 if !self.is_closed {
                     self.handle(request, at);
                 }
@@ -345,6 +374,8 @@ impl Read for Connection<'_> {
         assert!(!self.is_torn && !buffer.is_empty());
         let len = poll_fn(|_| {
             self.catch_up();
+            // The gateway may have written too much before the request with the large response reached the broker.
+            self.assert_no_deadlock();
             // The tickets of TLS come before the first response.
             self.is_torn |= !self.has_responded
                 || !self.incoming.is_empty() && !self.world.cluster().survives_cancelled_reads;
@@ -369,14 +400,11 @@ impl Write for Connection<'_> {
     async fn write(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
         assert!(!self.is_torn, "a read was cancelled while bytes were due");
         assert!(self.end_at.is_none(), "the sending side is closed");
-        let unread: usize = self.incoming.iter().map(|(_, bytes)| bytes.len()).sum();
-        assert!(
-            unread < 1_000 || self.world.cluster().survives_cancelled_reads,
-            "a broker does not read while it writes a large response"
-        );
-        self.fault.call().await?;
         let rate = self.world.cluster().rate;
         let len = bytes.len().min(rate.unwrap_or(13));
+        self.backlog += len;
+        self.assert_no_deadlock();
+        self.fault.call().await?;
         self.unflushed.extend(&bytes[..len]);
         if rate.is_some() {
             self.world.sleep(1).await;

@@ -43,6 +43,8 @@ struct Reply {
 fn distant(world: World) -> World {
     world.cluster().latency_ms = ROUND_TRIP_MS / 2;
     world.cluster().survives_cancelled_reads = true;
+    // This is the limit that `Site::MERGES_CLIENTS` documents.
+    world.cluster().socket_capacity = 32 * 1_024;
     world
 }
 
@@ -188,6 +190,18 @@ fn at_most_32_kb_follow_a_response_that_can_be_long() {
         let arrivals = world.cluster().times_of(ApiKey::PRODUCE);
         assert_eq!(arrivals.iter().filter(|at| **at < 5_000).count(), count);
         assert_eq!(ends(&replies), [None; 7]);
+    }
+}
+
+#[test]
+fn requests_that_arrive_while_the_broker_writes_a_large_response_do_not_deadlock() {
+    // The Fetch request reaches the broker after half a round trip, and its response takes the other half.
+    let arrival = 1_000 + ROUND_TRIP_MS * 3 / 4;
+    for (len, count) in [(10_000, 6), (40_000, 1)] {
+        let batches = vec![(arrival, produce(9, 0, 1, &["plant.a"], len)); count];
+        let requests = [(0, record(1)), (1_000, fetch())].into_iter().chain(batches);
+        let (end, replies) = merge(&world(), requests);
+        assert_eq!((end, ends(&replies)), (End::Idle, vec![None; 2 + count]));
     }
 }
 
