@@ -143,15 +143,15 @@ struct InFlight {
     recipient: Recipient,
 }
 
-/// The one who gets a response. Only `serve` has others than the client.
+/// The recipient of a response. It is always the client, except in `serve`.
 #[derive(Clone, Copy, Default, PartialEq)]
 #[cfg_attr(not(feature = "embedded-io-async"), expect(dead_code))]
 enum Recipient {
     #[default]
     Client,
-    /// The response is the list of brokers.
+    /// The gateway itself, which has sent a Metadata request to learn the cluster's brokers.
     Gateway,
-    /// The response is dropped, usually since the client has asked for acks 0.
+    /// The response is dropped. Usually, a merged client has produced with acks 0, which the gateway has changed to acks 1.
     Nobody,
 }
 

@@ -180,7 +180,8 @@ impl Editor {
                 if matches!(value, Some(Value::I16(new)) if (new != 0) != self.is_answered) {
                     return Err(StopReason::ChangedAcks);
                 }
-                // After an error with acks 0, the broker would close the connection of all clients.
+                // A broker closes the connection if a Produce request with acks 0 fails, which would disconnect all
+                // clients that share it. So the broker gets acks 1, and `serve` drops the response.
                 if policy.merges_clients && acks == 0 {
                     return Ok(Change::Byte(1));
                 }

@@ -14,7 +14,7 @@ pub(super) struct Policy<'b> {
     pub(super) allows_maintenance: bool,
     /// `true` if the gateway logs in for the current client.
     pub(super) has_login: bool,
-    /// `true` if the current client of `serve` consists of several.
+    /// `true` if `serve` is relaying the requests of several clients over one connection (`Site::MERGES_CLIENTS`).
     pub(super) merges_clients: bool,
 }
 

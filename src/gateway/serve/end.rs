@@ -9,7 +9,8 @@ use embedded_io_async::ErrorKind;
 /// The cause for which [`Gateway::serve`](crate::gateway::Gateway::serve) has returned. Log it, since the client sees only
 /// a closed connection. [`Closed`](Self::Closed) and [`Idle`](Self::Idle) are the normal ones.
 ///
-/// [`Site::handle_response_end`](super::Site::handle_response_end) uses three of these for the end of one merged client.
+/// [`Site::handle_response_end`](super::Site::handle_response_end) also gets three of these variants, as the reason to
+/// disconnect one of several clients that share a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]

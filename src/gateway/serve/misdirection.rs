@@ -50,7 +50,8 @@ const FIELDS: [FieldId; 18] = [
     offset_fetch::OffsetFetchResponseGroup::error_code.id(),
 ];
 
-/// Returns `true` if an `i16` of a response says that its request was meant for another broker.
+/// Returns `true` if `field` is one of the error codes in [`FIELDS`], and `code` says that the broker is not the leader or
+/// not the coordinator.
 pub(super) fn is_wrong_broker(field: FieldId, code: i16) -> bool {
     FIELDS.contains(&field) && WRONG_BROKER.contains(&code)
 }

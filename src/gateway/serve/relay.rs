@@ -6,8 +6,8 @@
 //
 // This file has the state, and takes the results of steps. `passing` moves bytes through the gateway, `admission` decides
 // when a request may begin, and `schedule` chooses the next step. `session` takes over during the gateway's login,
-// and `stand_in` keeps a client from getting ready at the wrong broker. `merging` has the exceptions for a program that merges
-// clients, whose requests need not wait for a response.
+// and `stand_in` keeps a client from getting ready at the wrong broker. `merging` applies if several clients share the
+// connection. The relay then pipelines requests of any API, and does cancel a read from the broker when a request arrives.
 //
 // Each enum changes by itself. `Phase` and `Client` last as long as the client, and the others for one connection.
 //
@@ -121,7 +121,7 @@ enum Phase {
 enum List<const B: usize> {
     /// The table may be out of date.
     Stale,
-    /// The gateway asks as soon as it can, even if the connection is ending.
+    /// The gateway sends its Metadata request as soon as it can, even if the connection is ending.
     Wanted,
     /// The request is in flight, except for the `unsent` bytes. The response has named the `listed` brokers so far.
     /// `had_failed` is `true` if the port's broker counted as failed before.

@@ -40,28 +40,31 @@ pub trait Site<const N: usize> {
     /// `true` if the program merges the requests of several clients into the `client` of
     /// [`serve`](crate::gateway::Gateway::serve), so that they share one connection. Defaults to `false`.
     ///
-    /// A broker responds in order, so such a program keeps a queue of the requests' clients for each call of `serve`:
-    /// - It adds an entry when it begins to supply a request, whose length it takes from the frame's size. It supplies no
-    ///   further request before [`handle_request_end`](Self::handle_request_end). With `Gateway<N>`, the queue can reach
-    ///   `N + 2` entries, unless the program holds requests back.
-    /// - It writes to the client of the first entry, and removes that entry only at
-    ///   [`handle_response_end`](Self::handle_response_end). It discards the bytes for a client that has left or stalls, since a
-    ///   write that fails or times out ends all responses.
-    /// - If a client leaves within its request, it returns 0 from the read. That request, like a refused one, is the last on
-    ///   the connection. A client that is slow within its request delays all later ones, so prefer requests that have arrived.
-    /// - When `serve` returns, it closes the clients that are left in the queue.
+    /// A broker responds in order, so for each call of `serve`, the program keeps a queue that records which client sent
+    /// each request:
+    /// - The program adds an entry when `serve` begins to read a request. The request's size prefix tells where it ends. The
+    ///   program supplies no further request before [`handle_request_end`](Self::handle_request_end). With `Gateway<N>`, the
+    ///   queue can reach `N + 2` entries, unless the program holds requests back.
+    /// - The program forwards the bytes that `serve` writes to the client of the first entry, and removes that entry only at
+    ///   [`handle_response_end`](Self::handle_response_end). It discards the bytes for a client that has left or stalls,
+    ///   since after a write that fails or times out, `serve` delivers no more responses to any client.
+    /// - If a client disconnects in the middle of a request, the program returns 0 from the read. That request, like a
+    ///   refused one, is the last on the connection. A client that sends its request slowly delays all later requests, so
+    ///   prefer requests that have arrived completely.
+    /// - When `serve` returns, the program disconnects the clients that are left in the queue.
     ///
     /// `serve` then works differently:
-    /// - Requests of any API are pipelined, and so is the request for the list of brokers. A broker does not read while it
-    ///   writes a long response, so at most 32 KB follow a request other than Produce before its response.
+    /// - Requests of any API are pipelined, and so is the gateway's own Metadata request. A broker does not read while it
+    ///   writes a large response, so while a request other than Produce is in flight, at most 32 KB of requests follow it.
     /// - **A read from the broker is cancelled whenever a read from `client` returns bytes,** even if a response is due.
-    ///   `embedded-tls` does not survive that within a record. With such a transport, keep reads from `client` pending while a
-    ///   record has arrived only in part. Both reads are polled together, the broker's first.
-    /// - Acks 0 reaches the broker as acks 1, and the response is dropped. So each request has the end of a response.
-    /// - The APIs of SASL and of delegation tokens do not pass, since one client's login would serve all.
+    ///   `embedded-tls` does not survive that in the middle of a TLS record. With such a transport, keep reads from `client`
+    ///   pending while a TLS record has arrived only in part. Both reads are polled together, the broker's first.
+    /// - A Produce request with acks 0 reaches the broker with acks 1, and its response is dropped. `handle_response_end` is
+    ///   therefore called for these requests too.
+    /// - SASL and delegation token requests are refused, since all clients would share the identity of the one that logs in.
     ///
     /// A response that the broker delays, such as that to JoinGroup, also delays those after it. The program decides which
-    /// requests may follow such a one.
+    /// requests may be pipelined after such a request.
     #[doc(alias("multiplex", "pipeline"))]
     const MERGES_CLIENTS: bool = false;
 
@@ -124,30 +127,31 @@ pub trait Site<const N: usize> {
         true
     }
 
-    /// Tells a program that [merges clients](Self::MERGES_CLIENTS) that a request has passed whole: `serve` has read its last
+    /// Tells a program that [merges clients](Self::MERGES_CLIENTS) that a request is complete: `serve` has read its last
     /// byte, and the filter and [`inspect`](Self::inspect) have accepted all its fields. It may not have reached the broker yet.
     ///
-    /// A request that is refused or unfinished gets no such call, so no byte of another client can complete it. `serve` then
-    /// delivers the responses to the earlier requests, and returns.
+    /// A request that is refused or unfinished gets no such call, so the program never supplies another client's bytes as
+    /// the rest of it. `serve` then delivers the responses to the earlier requests, and returns.
     fn handle_request_end(&self) {}
 
     /// Tells a program that [merges clients](Self::MERGES_CLIENTS) that the response to the oldest request has been written
     /// and flushed, or dropped. Only after this call do [`inspect`](Self::inspect) and `client` get any of the next response.
     ///
-    /// If `end` is `Some`, the program closes the client of that request, and the connection goes on for the others. The
-    /// client's later entries stay in the queue, and a request that it has begun has to pass whole.
+    /// If `end` is `Some`, the program disconnects the client of that request, and `serve` continues for the others. That
+    /// client's later entries stay in the queue, since their responses still arrive. If `serve` has read a part of another
+    /// request from that client, the program still has to supply the rest.
     ///
     /// | `end` | Cause |
     /// |---|---|
-    /// | [`BrokerClosed`](End::BrokerClosed) | A record with acks 0 has failed. A broker closes the connection then, and the client has no other way to learn that its leader has moved |
+    /// | [`BrokerClosed`](End::BrokerClosed) | A Produce request with acks 0 has failed. A broker would close the connection, which is the only way for the client to learn that the partition's leader has moved |
     /// | [`WrongBroker`](End::WrongBroker) | The response says that the broker is not the leader or the coordinator |
-    /// | [`UnexpectedBroker`](End::UnexpectedBroker) | The client expects another broker or cluster. It has got no response |
+    /// | [`UnexpectedBroker`](End::UnexpectedBroker) | The client's ApiVersions request names another broker or cluster (KIP-1242). The response has been dropped |
     fn handle_response_end(&self, end: Option<End>) {
         _ = end;
     }
 }
 
-/// Returns [`Site::MERGES_CLIENTS`]. It is a constant, so other programs link no code that depends on it.
+/// Returns [`Site::MERGES_CLIENTS`]. It is a constant, so programs that do not merge clients link no code for merging.
 #[inline(always)]
 pub(super) const fn merges_clients<S: Site<N>, const N: usize>(_: &S) -> bool {
     S::MERGES_CLIENTS
@@ -181,10 +185,10 @@ pub trait Upstream {
     /// Closes the sending side of a connection after the bytes that are unsent (TCP's FIN), and returns `true` if it has.
     /// Reads have to keep working. With TLS, it is enough to do this to the socket below.
     ///
-    /// `serve` calls this after a flush, if records with acks 0 may be on their way and it cannot ask the broker about
-    /// them. It then reads until the broker closes its side, which proves that the broker has read them, for at most
-    /// [`broker_ms`](Timeouts::broker_ms). By default, this does nothing and returns `false`. `serve` then waits for two
-    /// seconds, so **a slow link can lose those records.**
+    /// `serve` calls this after a flush, if records with acks 0 may be on their way and it cannot send a Metadata request to
+    /// confirm that they have arrived. It then reads for at most [`broker_ms`](Timeouts::broker_ms) until the broker closes
+    /// its side, which proves that the broker has read them. By default, this does nothing and returns `false`. `serve` then
+    /// waits for two seconds, so **a slow link can lose those records.**
     #[doc(alias("shutdown", "linger"))]
     fn shut_down(connection: &mut Self::Connection<'_>) -> bool {
         _ = connection;

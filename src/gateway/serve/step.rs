@@ -13,7 +13,7 @@ pub(super) enum Step {
     LogIn,
     /// Let other tasks run once.
     Yield,
-    /// Let the transport deliver the last requests, after which the gateway cannot ask for a response.
+    /// Give the transport time to deliver the last requests, since the gateway cannot get a response that confirms them.
     Linger,
     /// Drop the connection to the broker.
     Leave(Exit),
@@ -41,8 +41,8 @@ pub(super) enum Awaited {
     Glance,
     NextRequest,
     RestOfRequest,
-    /// A response. If the program merges clients, their bytes end this wait. Otherwise they do not, and the client's end
-    /// leaves the broker this number of milliseconds.
+    /// A response from the broker. Bytes from the client interrupt this wait only if the program merges clients. If it does
+    /// not, and the client closes its side, the broker has at most this number of milliseconds left to respond.
     Response(u32),
     /// A connection to a broker, or its first response. The client ends this wait only by leaving.
     Broker(Waiting),

@@ -105,7 +105,8 @@ async fn write_or_flush(io: &mut impl Write, bytes: &[u8]) -> Result<usize, Erro
     }
 }
 
-/// Reads to the end of the broker's stream, and drops the bytes. A broker reads no request while its response is stuck.
+/// Reads to the end of the broker's stream, and drops the bytes. A broker that is blocked writing a response would
+/// otherwise never read the remaining requests.
 async fn drain(broker: &mut impl Read, responses: &mut Pipe<'_>) {
     responses.reset();
     while let Ok(1..) = broker.read(responses.space()).await {}
@@ -176,7 +177,8 @@ async fn watch<const B: usize>(
             }
         }
         let rest_ms = match awaited {
-            // With merged clients, the response may be for one that has not left.
+            // The wait is shortened only for a single client. With merged clients, the response may be for one that is still
+            // connected.
             Awaited::Response(ms) if !merges_clients(site) => ms,
             _ => limit_ms,
         };

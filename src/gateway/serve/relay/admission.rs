@@ -51,11 +51,14 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         if needs_login { Some(Need::Login) } else { needs_list.then_some(Need::List) }
     }
 
-    /// Returns `true` if a request can follow those in flight. For one client, only Produce is pipelined, since other
-    /// responses can be large, and a broker does not read while it writes one.
+    /// Returns `true` if the waiting request can be sent without waiting for the responses to those in flight.
+    ///
+    /// Responses other than Produce can be large, and a broker does not read while it writes one. A single client's request
+    /// is therefore pipelined only after Produce. Merged clients can pipeline a limited number of bytes after any request.
     pub(super) fn can_follow(&self, site: &impl Site<B>) -> bool {
         let is_asking = matches!(self.list, List::Asked { .. });
-        // The first list can lead to another broker.
+        // Until the gateway's own Metadata request has confirmed the broker, nothing is pipelined after that request, since
+        // its response can show that the client's port belongs to another broker.
         if merges_clients(site) && (self.phase == Phase::Relaying || !is_asking) {
             return self.fits_behind();
         }
@@ -104,7 +107,8 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             brokers.assign(listed);
             brokers.confirm(self.port, address, *had_failed, now_ms)
         });
-        // The request for which a list is pipelined has passed by now, and the next one may come much later.
+        // With merged clients, the request that needed this metadata may have been sent right after the gateway's own. If no
+        // request is waiting, the next one can come much later, so it must not rely on this response.
         let is_used = merges_clients(site) && self.waiting().is_none();
         self.list = if is_used { List::Stale } else { List::Fresh };
         self.delivery = Delivery::Confirmed;

@@ -1,4 +1,6 @@
-//! Serves a program that merges clients: responses pass one at a time, and requests do not wait for them.
+//! The parts of the relay that apply only if several clients share the connection to a broker (`Site::MERGES_CLIENTS`).
+//!
+//! Requests of any API are pipelined. Responses are delivered one at a time, since each can be for a different client.
 
 use super::passing::REBOOTSTRAP;
 use super::{Address, Broker, End, List, Phase, Relay, Site, merges_clients};
@@ -9,24 +11,28 @@ use crate::gateway::serve::step::Exit;
 use crate::gateway::{Gateway, Recipient};
 use crate::schema::{ApiKey, FieldId};
 
-/// The most bytes of requests behind a response that can be long. A broker reads nothing while it writes a response, and the
-/// relay reads nothing while it writes a request, so the sockets have to hold these bytes. Kafka's holds 100 KB by default.
+/// The limit on the total size of the requests that are pipelined after a request whose response can be large, which is any
+/// request but Produce. Size prefixes and the gateway's own Metadata request are not counted.
+///
+/// A broker does not read while it writes a response, and the relay does not read while it writes a request. The two would
+/// deadlock if the socket buffers could not hold these requests. A broker's receive buffer defaults to 100 KB.
 const MAX_BYTES_BEHIND: u32 = 32 * 1_024;
 
-/// The state of the oldest response, and of the requests behind it.
+/// The state of the current response, which is the oldest one not yet delivered, and of the requests pipelined after it.
 #[derive(Default)]
 pub(super) struct Merging {
     recipient: Recipient,
-    /// `true` from its end in the gateway until its bytes have been delivered.
+    /// `true` if the gateway has processed the whole current response, and `finish_response` has not yet been called for it.
     has_ended: bool,
     fault: Option<Fault>,
-    /// The bytes of the requests that have begun since only responses to Produce were due.
+    /// The total size of the client requests that have been admitted while a request other than Produce was in flight,
+    /// without their size prefixes. Admitting a request while no such request is in flight resets it to 0.
     bytes_behind: u32,
-    /// The low bits of the time since which the relay has waited for bytes of the broker.
+    /// The time, truncated to 32 bits, at which the relay began to wait for the broker. Any bytes from the broker clear it.
     silent_since_ms: Option<u32>,
 }
 
-/// A reason to close the client of a response.
+/// An error in a response for which the program has to disconnect that response's client. The other clients stay connected.
 #[derive(Clone, Copy)]
 enum Fault {
     FailedWithAcks0,
@@ -35,7 +41,9 @@ enum Fault {
 }
 
 impl Merging {
-    /// Prepares for bytes of the oldest response, and returns its API.
+    /// Returns the API key of the response that the gateway processes next, and notes its recipient if it has not begun.
+    ///
+    /// Returns `ApiKey::NONE` if no request is in flight, or if the previous response is still being delivered.
     pub(super) fn begin<const N: usize>(&mut self, gateway: &Gateway<'_, N>) -> ApiKey {
         match &gateway.response {
             _ if self.has_ended => ApiKey::NONE,
@@ -48,13 +56,14 @@ impl Merging {
         }
     }
 
-    /// Takes an error code, or any other `i16` of a message.
+    /// Records a [`Fault`] if `field` is an error code whose value `code` calls for one. Other `i16` fields are ignored.
     pub(super) fn observe(&mut self, field: FieldId, code: i16) {
         let is_dropped = self.recipient == Recipient::Nobody;
         if is_dropped && field == PartitionProduceResponse::error_code.id() && code != 0 {
             self.fault = Some(Fault::FailedWithAcks0);
         } else if field == ApiVersionsResponse::error_code.id() && code == REBOOTSTRAP {
-            // This is the first field, so no byte of the response has left.
+            // `RebootstrapRequired` can crash Java's consumer, so the response is dropped. The error code is its first
+            // field, so none of it has been written to the client yet.
             self.recipient = Recipient::Nobody;
             self.fault = Some(Fault::UnexpectedBroker);
         } else if is_wrong_broker(field, code) {
@@ -70,11 +79,13 @@ impl Merging {
         self.silent_since_ms = None;
     }
 
-    /// Returns `true` while a response is delivered, so that the next one has to wait.
+    /// Returns `true` if the current response is fully processed and still being delivered. The next response has to wait,
+    /// since it may be for another client.
     pub(super) fn has_ended(&self) -> bool {
         self.has_ended
     }
 
+    /// Returns `true` if the current response is the Metadata response that the gateway itself has requested.
     pub(super) fn is_list(&self) -> bool {
         self.recipient == Recipient::Gateway
     }
@@ -83,23 +94,28 @@ impl Merging {
         self.recipient != Recipient::Client
     }
 
-    /// Returns the time for which the broker has kept the relay waiting. Each request begins a new wait, and must not give a
-    /// silent broker more time.
+    /// Returns the time for which the relay has waited without any bytes from the broker, and starts that clock if needed.
+    ///
+    /// Each new request interrupts the wait for a response. The caller subtracts this time from the timeout of the next
+    /// wait, since a steady flow of requests would otherwise keep a silent broker from ever timing out.
     pub(super) fn silence_ms(&mut self, now_ms: u64) -> u32 {
         (now_ms as u32).wrapping_sub(*self.silent_since_ms.get_or_insert(now_ms as u32))
     }
 }
 
 impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
-    /// Returns `true` if a response has ended, and none of its bytes are left to write or to flush.
+    /// Returns `true` if the current response is fully processed, and none of its bytes are left to write or to flush.
     pub(super) fn is_response_delivered(&self) -> bool {
         self.merging.has_ended
             && self.gateway.responses.output().is_empty()
             && (self.is_client_flushed || self.client.is_gone())
     }
 
-    /// Reports a response that has been delivered, so that the next one can pass. Returns an exit if it was a list that
-    /// leads to another broker.
+    /// Completes the current response once it has been delivered or dropped, so that the gateway can process the next one.
+    ///
+    /// A response to a client's request is reported to the program with [`Site::handle_response_end`]. The Metadata response
+    /// that the gateway itself has requested updates the table of brokers instead. Only that response can make this return
+    /// an [`Exit`], if `serve` has to connect again, usually because the client's port belongs to another broker.
     pub(super) fn finish_response(
         &mut self,
         site: &impl Site<B>,
@@ -114,7 +130,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             Fault::WrongBroker => End::WrongBroker,
             Fault::UnexpectedBroker => End::UnexpectedBroker,
         });
-        // The list lets the client's next connection reach the right broker.
+        // The table of brokers may be out of date. A refresh lets the client reach the right broker when it reconnects.
         if matches!((end, &self.list), (Some(End::UnexpectedBroker), List::Stale)) {
             self.list = List::Wanted;
         }
@@ -124,7 +140,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         None
     }
 
-    /// Returns `true` if the request for the list of brokers can follow those in flight.
+    /// Returns `true` if the gateway can send its own Metadata request now, without waiting for the requests in flight.
     pub(super) fn can_pipeline_list(&self, site: &impl Site<B>) -> bool {
         merges_clients(site)
             && self.phase == Phase::Relaying
@@ -134,17 +150,19 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             && self.fits_behind()
     }
 
-    /// Returns `true` if the broker gets the whole request at the gate, however long the responses before it are.
+    /// Returns `true` if the request that waits for admission stays within [`MAX_BYTES_BEHIND`], so that writing it cannot
+    /// deadlock with a broker that is writing a large response.
     pub(super) fn fits_behind(&self) -> bool {
         self.bytes_behind() <= MAX_BYTES_BEHIND
     }
 
-    /// Counts the request at the gate, which is about to begin.
+    /// Counts the request that is being admitted towards [`MAX_BYTES_BEHIND`].
     pub(super) fn count_bytes_behind(&mut self) {
         self.merging.bytes_behind = self.bytes_behind();
     }
 
-    /// Returns the bytes that follow a response that can be long, together with the request at the gate.
+    /// Returns the number of bytes that count towards [`MAX_BYTES_BEHIND`] if the waiting request is admitted. This is 0 if
+    /// nothing but Produce is in flight, since Produce responses are small.
     fn bytes_behind(&self) -> u32 {
         let Gateway { in_flight, response, requests, .. } = &*self.gateway;
         let mut due = in_flight.iter().map(|it| it.ids).chain(response.iter().map(|it| it.ids));

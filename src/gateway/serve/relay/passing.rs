@@ -14,7 +14,8 @@ pub(super) const REBOOTSTRAP: i16 = ErrorCode::RebootstrapRequired.code();
 impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     /// Turns the input of both pipes into output. A stop in one direction does not hold up the other.
     pub(super) fn pass(&mut self, site: &impl Site<B>) {
-        // A closure that captured this would keep the code for merged clients in each program.
+        // The closures below call `merges_clients` instead of capturing `merges`. A captured value is no longer a constant,
+        // so programs that do not merge clients would link the code for it.
         let merges = merges_clients(site);
         let api = if merges { self.merging.begin(self.gateway) } else { self.last_api };
         let is_asking = matches!(self.list, List::Asked { .. });
@@ -49,17 +50,19 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         let responses = if is_readable { self.gateway.pass_responses(program) } else { Ok(()) };
         let ended = due - self.gateway.responses_due();
         if merges {
-            // Requests of clients pass while the list does.
+            // Requests come from clients and have to be inspected, even if the current response is for the gateway itself.
             is_own.set(false);
         }
         let is_open = self.end.is_none() && responses.is_ok();
         let requests = if is_open { self.gateway.pass_requests(program) } else { Ok(()) };
         self.deadline.update(ended, self.gateway.responses_due(), site.now_ms());
-        // A response that stops the gateway at its start is no longer due either, but has not passed.
+        // `ended` also counts a response whose header is rejected, such as one with a wrong correlation id. The program must
+        // not be told that such a response has been delivered.
         if merges && ended > 0 && responses.is_ok() {
             self.merging.handle_response_end();
         }
-        // The gate shuts after each request, so at most one has ended.
+        // Each complete request of a merged client adds a response that is due. The gate admits one request at a time, so
+        // at most one has been completed in this call.
         if merges && self.gateway.responses_due() > due - ended {
             site.handle_request_end();
         }

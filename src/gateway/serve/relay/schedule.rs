@@ -155,7 +155,8 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             && self.waiting().is_none()
             && !self.gateway.requests.is_paused
             && !self.deadline.has_passed();
-        // Bytes of merged clients end the wait for a response, so this glance only lets requests share a flush.
+        // A request of a merged client interrupts the wait for a response, so the relay need not wait for one here. It only
+        // checks for requests that have already arrived, so that one flush sends them all.
         if merges_clients(site) && self.is_response_due() {
             return (is_taking && !self.is_broker_flushed).then_some(0);
         }
