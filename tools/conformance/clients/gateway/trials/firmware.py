@@ -141,6 +141,17 @@ class Trial:
             assert not connection.recv(1)
         assert self.cluster.read(topic, 1) == [values]
 
+    def names_an_outdated_client(self) -> None:
+        """Kafka 4 closes the connection at Produce 2. The requests behind that one can turn the close into a reset."""
+        with step("The log names a client that sends Produce 2") as stack:
+            earlier = len(self.device.warnings())
+            outdated = frame(0, 2, struct.pack("!hiih11siii", 1, 1_000, 1, 11, b"plant.first", 1, 0, 0))
+            requests = outdated + produce_without_acks("plant.first", "behind") * 3
+            with suppress(ConnectionResetError):
+                assert not self.connect(stack, requests).recv(1), "The request has got a response."
+            self.device.wait_for_warning("client 10.0.2.2: the broker has closed the connection", earlier)
+            assert self.connect(stack, API_VERSIONS).recv(1)
+
     def serves_a_group_through_a_reset(self, program: str) -> None:
         with step(f"{program} produces and consumes in a group through a reset") as stack:
             workloads = [Workload(stack, self.work, program, self.device.address)]
@@ -217,6 +228,7 @@ def main(directory: str) -> None:
             trial.serves_a_group_through_a_reset("java-4.4")
             trial.serves_a_group_through_a_reset("librdkafka")
             trial.refuses_a_forbidden_topic()
+            trial.names_an_outdated_client()
             trial.makes_room()
             trial.device.check_stack(20_000)
 
@@ -230,6 +242,7 @@ def main(directory: str) -> None:
             trial.passes_a_large_record("plant.plain")
             trial.measures_an_upload()
             trial.refuses_a_forbidden_topic()
+            trial.names_an_outdated_client()
             trial.device.check_stack(11_000)
 
 

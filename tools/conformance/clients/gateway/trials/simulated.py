@@ -4,7 +4,8 @@ Each case runs with and without lost packets, with more sockets, and on a direct
 checked. Each record has to be stored, and only a link that loses packets may store copies, since a producer without
 idempotence repeats a request that times out.
 
-One producer also has a large request for each leader, and three groups of two members have to settle within 30 s.
+One producer also has a large request for each leader, three groups of two members have to settle within 30 s, and three
+consumers of 50 KB batches each have to get half their share.
 
 At 600 ms, kafka-go also meets a cluster with many forbidden topics, first with its defaults and then with the manual's remedy.
 
@@ -22,10 +23,11 @@ from collections import defaultdict
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from itertools import pairwise
 from pathlib import Path
 
 from cluster import script
-from confluent_kafka import Consumer, KafkaError, Message, Producer
+from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartition
 from processes import Client, wait_until
 
 PROJECT = Path("firmware/gateway/tests")
@@ -178,6 +180,30 @@ def upload_to_each_leader(work: Path, port: int) -> None:
         print(f"700 KB for each of three leaders are stored once, in {seconds:.0f} s.")
 
 
+def fetch_large_batches(work: Path, port: int) -> None:
+    """A Fetch behind another client's large batch is reset, which must not starve its consumer."""
+    with ExitStack() as stack:
+        site, start = Site(stack, work, port, "kb=50", ""), time.monotonic()
+
+        def consume(group: str) -> list[float]:
+            """Returns the times of its batches."""
+            consumer, times = Consumer(site.settings | {"group.id": group}), []
+            consumer.assign([TopicPartition("plant.down", 0, 0)])
+            while time.monotonic() - start < DURATION:
+                if (record := consumer.poll(0.1)) is not None and not record.error():
+                    assert record.offset() == len(times), f"Batch {len(times)} is missing."
+                    times.append(time.monotonic())
+            consumer.close()
+            return times
+
+        with ThreadPoolExecutor(3) as pool:
+            arrivals = list(pool.map(consume, "abc"))
+        counts = [len(times) for times in arrivals]
+        wait = max(later - earlier for times in arrivals for earlier, later in pairwise([start, *times, start + DURATION]))
+        print(f"Three consumers of 50 KB batches get {counts}, and wait for up to {wait:.0f} s.")
+        assert 2 * len(counts) * min(counts) >= sum(counts) > 0, "A consumer has less than half its share."
+
+
 def rebalance_three_groups(work: Path, port: int) -> None:
     """Follows the manual's rule: `connections` exceeds the members of all groups together."""
     with ExitStack() as stack:
@@ -198,12 +224,14 @@ def rebalance_three_groups(work: Path, port: int) -> None:
 
 def main(directory: str) -> None:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    port = int(script("ports", PORTS * (len(SITES) + 3)))
+    port = int(script("ports", PORTS * (len(SITES) + 4)))
     with ExitStack() as stack, ThreadPoolExecutor() as pool:
         sites = [Site(stack, Path(directory), port + PORTS * index, *site) for index, site in enumerate(SITES.values())]
         kafka_go = pool.submit(write_beside_forbidden_topics, Path(directory), port + PORTS * len(SITES))
+        large_batches = pool.submit(fetch_large_batches, Path(directory), port + PORTS * (len(SITES) + 3))
         list(pool.map(run_cases, SITES, sites))
         kafka_go.result()
+        large_batches.result()
     # These have time limits, so they run by themselves.
     upload_to_each_leader(Path(directory), port + PORTS * (len(SITES) + 1))
     rebalance_three_groups(Path(directory), port + PORTS * (len(SITES) + 2))
