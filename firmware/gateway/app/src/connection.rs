@@ -65,7 +65,7 @@ impl Read for Clients {
     fn read(&mut self, buffer: &mut [u8]) -> impl Future<Output = Result<usize, Infallible>> {
         let clients = *self;
         self.until(move |pool, task| {
-            // When a client has bytes, `serve` cancels its read from the broker, which TLS does not survive within a record.
+            // `serve` cancels its read from the broker when a client has bytes, and TLS does not survive that within a record.
             #[cfg(tls)]
             if clients.shared.records[clients.index].get().is_within_record() {
                 return Poll::Pending;

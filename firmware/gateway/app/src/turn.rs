@@ -19,7 +19,7 @@ pub struct Turn {
     request: Request,
     /// The number of its bytes that the connection has taken.
     taken: usize,
-    /// The number of bytes that the broker has sent, before the filter.
+    /// The number of bytes that the broker has sent in this turn, including those that the topic filter removes.
     received: usize,
     /// The time for which the client has kept its connection waiting. Each byte that it moves makes up for a millisecond.
     stall: Ms,
@@ -93,7 +93,7 @@ impl Turn {
 
     /// Counts bytes of the broker, and warns if they belong to a response that has taken too long for its client.
     pub fn handle_broker_bytes(&mut self, len: usize) {
-        // A client that has left before the response has had another reason.
+        // If the client has left before the first byte, the response's length is not why.
         if self.received > 0 || !self.has_client_left() {
             self.received = self.received.saturating_add(len);
         }
@@ -139,8 +139,8 @@ impl Turn {
 
     /// Returns the fate of the socket after a complete turn.
     pub fn outcome(&self) -> Outcome {
-        // A client that leaves after its work, and not while it gets ready, makes progress however few sockets there are.
-        // With acks 0, it would lose the records that it sends next.
+        // A client gives up its socket only after a Produce or a Fetch, and not after ApiVersions or Metadata, so that it makes
+        // progress however few sockets there are. A client with acks 0 stays, since it would lose the records that it sends next.
         let may_leave = matches!(self.request.kind, Kind::Produce | Kind::Upload | Kind::Fetch)
             && !self.client.uses_acks_0;
         self.end.unwrap_or(if may_leave { Outcome::MayLeave } else { Outcome::Stay })
@@ -151,7 +151,7 @@ impl Turn {
         self.taken == 0
     }
 
-    /// Returns `true` if all of a request that has not begun lies in the socket.
+    /// Returns `true` if the whole request has arrived in the socket. Call this only before the request begins to pass.
     pub fn is_whole(&self) -> bool {
         HEAD_LEN + self.client.socket.recv_queue() >= self.request.len
     }
