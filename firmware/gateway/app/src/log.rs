@@ -14,6 +14,9 @@ use kafka_codec::schema::Role;
 use kafka_codec::{Error, ErrorCode, ErrorKind, SessionFault};
 use kafka_edge::{Cause, TlsFault};
 
+/// The line about a client whose request may have made the broker close the connection. A broker's restart looks the same.
+pub const OLDEST_REQUEST: &str = "the broker has closed the connection, on which this client's request was the oldest; \
+    the broker may be restarting, or may not support that request";
 /// The time for which a line is not repeated.
 const QUIET_MS: u32 = 60_000;
 /// The number of recent lines that are remembered.

@@ -164,7 +164,7 @@ impl Turn {
         *self.client.ends.address.ip()
     }
 
-    fn has_client_left(&self) -> bool {
+    pub fn has_client_left(&self) -> bool {
         self.client.socket.state() != State::Established
     }
 }

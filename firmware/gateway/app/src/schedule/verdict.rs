@@ -1,6 +1,6 @@
 //! Decides when a client loses its socket, and when a connection is dropped: the last rule of the schedule.
 
-use super::{BROKER_TIMEOUT, Kind, Ms, OVERDUE, SILENCE, Schedule, State};
+use super::{BROKER_TIMEOUT, Kind, Ms, OVERDUE, PENALTY, Requester, SILENCE, Schedule, State};
 use crate::cut::Cut;
 
 /// The state of a client's socket.
@@ -19,11 +19,15 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
     /// Returns the reason for which a client that waits or has requests in flight loses its socket.
     pub fn client_verdict(&self, client: u8, conduct: Conduct) -> Option<Cut> {
         let Some(index) = self.connection_of(client) else {
-            // A request whose client has timed out would only delay the others, until they time out too.
-            let is_useless = conduct == Conduct::Left { has_records: false }
-                && self.queue.contains(&client)
-                && self.now - self.client(client).since >= OVERDUE;
-            return is_useless.then_some(Cut::Abandoned);
+            let Requester { address, since, .. } = *self.client(client);
+            let is_useless = match conduct {
+                // A device that opens a socket for each bad request would otherwise queue handshakes without limit.
+                Conduct::Left { .. } if self.deserters.has(address, PENALTY) => true,
+                // A request whose client has timed out would only delay the others, until they time out too.
+                Conduct::Left { has_records: false } => self.now - since >= OVERDUE,
+                _ => false,
+            };
+            return (is_useless && self.queue.contains(&client)).then_some(Cut::Abandoned);
         };
         let is_behind_download = self.is_download(index) && self.receiver(index) != Some(client);
         match conduct {

@@ -20,6 +20,7 @@ cases![
     an_outdated_device_costs_its_neighbours_few_records,
     an_outdated_device_costs_its_neighbours_few_records_at_600_ms,
     three_outdated_devices_cost_their_neighbours_few_records,
+    an_outdated_device_with_a_socket_for_each_request_does_not_stop_a_pico_w,
     a_client_is_served_again_after_its_broker_has_restarted,
 ];
 
@@ -111,23 +112,34 @@ async fn send_each_second(site: &'static Site, request: Vec<u8>) -> i64 {
     count
 }
 
-/// Lets `outdated` devices send Produce 2, on which the broker closes the connection, beside six neighbours with acks 0.
-fn require_few_losses(setup: Setup, outdated: usize) {
+/// Returns a request at which the broker closes the connection.
+fn produce_version_2() -> Vec<u8> {
+    let mut request = produce(DOWN, 0, 1, b"outdated");
+    request[6..8].copy_from_slice(&2_i16.to_be_bytes());
+    // Version 2 has no transactional id.
+    request.drain(18..20);
+    request[3] -= 2;
+    request
+}
+
+async fn outdated_device(site: &'static Site) {
+    send_each_second(site, produce_version_2()).await;
+}
+
+/// Runs `count` devices that send Produce 2, beside six neighbours with acks 0.
+fn require_few_losses(
+    setup: Setup,
+    count: usize,
+    device: impl AsyncFn(&'static Site) + Copy + 'static,
+) {
     setup.run(async move |site| {
-        let mut request = produce(DOWN, 0, 1, b"outdated");
-        request[6..8].copy_from_slice(&2_i16.to_be_bytes());
-        // Version 2 has no transactional id.
-        request.drain(18..20);
-        request[3] -= 2;
-        for request in vec![request; outdated] {
-            site.spawn(async move { _ = send_each_second(site, request).await });
-        }
+        (0..count).for_each(|_| site.spawn(async move { device(site).await }));
         Timer::after_millis(1).await;
         let neighbours = [(); 6].map(|()| send_each_second(site, produce(DOWN, 0, 0, b"reading")));
         let sent: i64 = join_array(neighbours).await.iter().sum();
         let lost = sent - site.cluster.end_offset(DOWN, 0);
         println!("{lost} of {sent} records are lost, with {} handshakes", site.handshakes());
-        assert!((0..=sent / 20).contains(&lost));
+        assert!((0..=sent / 20).contains(&lost) && sent >= 5 * setup.seconds as i64);
         let line = "WARN client 127.0.0.2: the broker has closed the connection";
         assert!(
             site.logged(line) > 0 && site.logged("WARN") == site.logged("request was the oldest")
@@ -136,15 +148,29 @@ fn require_few_losses(setup: Setup, outdated: usize) {
 }
 
 fn an_outdated_device_costs_its_neighbours_few_records(setup: Setup) {
-    require_few_losses(Setup { seconds: 50, ..setup }, 1);
+    require_few_losses(Setup { seconds: 50, ..setup }, 1, outdated_device);
 }
 
 fn an_outdated_device_costs_its_neighbours_few_records_at_600_ms(setup: Setup) {
-    require_few_losses(Setup { round_trip_ms: 600, ..setup }, 1);
+    require_few_losses(Setup { round_trip_ms: 600, ..setup }, 1, outdated_device);
 }
 
 fn three_outdated_devices_cost_their_neighbours_few_records(setup: Setup) {
-    require_few_losses(setup, 3);
+    require_few_losses(setup, 3, outdated_device);
+}
+
+/// The device does not wait for the result, so its requests arrive faster than connections can open for them.
+fn an_outdated_device_with_a_socket_for_each_request_does_not_stop_a_pico_w(setup: Setup) {
+    require_few_losses(Setup { handshake_ms: PICO_W_HANDSHAKE_MS, ..setup }, 1, async |site| {
+        let node = site.add_node::<8>();
+        loop {
+            let mut peer = Peer::connect(node, site.port_of(DOWN, 0)).await;
+            peer.send(&produce_version_2()).await;
+            Timer::after_secs(1).await;
+            peer.0.close();
+            Timer::after_millis(20).await;
+        }
+    });
 }
 
 fn a_client_is_served_again_after_its_broker_has_restarted(setup: Setup) {

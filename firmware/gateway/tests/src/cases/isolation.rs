@@ -20,6 +20,7 @@ cases![
     random_clients,
     random_clients_with_loss_and_short_sessions,
     random_clients_with_quotas,
+    random_clients_at_one_address,
     clients_keep_their_bytes_and_order_among_faulty_ones,
     a_failed_record_with_acks_0_hits_only_its_client,
     the_next_client_does_not_complete_an_unfinished_request,
@@ -33,6 +34,10 @@ fn random_clients(setup: Setup) {
 
 fn random_clients_with_loss_and_short_sessions(setup: Setup) {
     random_clients(Setup { round_trip_ms: 50, loss_per_mille: 10, session_ms: 30_000, ..setup });
+}
+
+fn random_clients_at_one_address(setup: Setup) {
+    Setup { share_address: true, ..setup }.run(random::require_no_harm);
 }
 
 fn random_clients_with_quotas(setup: Setup) {
