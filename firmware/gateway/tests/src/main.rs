@@ -34,8 +34,8 @@ Commands:
   download [OPTION]...   Prints the rate at which a large fetched batch passes.
   live [OPTION]...       Runs in real time, for stock clients at 127.0.0.1 and the topics plant.up and plant.down. It reads
                          the commands `down`, `up` and `report`, and ends with its input. No connection survives `down`.
-To try other numbers of sockets or connections, let SITE_SETTINGS name a changed copy of firmware/gateway/tests/site.toml.
-The script `run` builds this program with it.";
+The site's gateway also passes CreateTopics. To try other numbers of sockets or connections, let SITE_SETTINGS name a changed
+copy of firmware/gateway/tests/site.toml. The script `run` builds this program with it.";
 
 fn main() -> ExitCode {
     let arguments = Vec::from_iter(env::args().skip(1));
