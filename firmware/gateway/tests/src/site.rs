@@ -90,7 +90,11 @@ impl Setup {
             for port in site.network.borrow_mut().step() {
                 site.spawn(cloud::accept(site, cloud, port));
             }
-            for round in (0..).take_while(|_| processor.poll() | site.gateway_processor.poll()) {
+            for round in 0.. {
+                let have_run = [processor.poll(), site.gateway_processor.poll()];
+                if !have_run.contains(&true) {
+                    break;
+                }
                 assert!(round < 10_000, "a task spins");
             }
             // There may be no timer left to advance to.

@@ -227,7 +227,7 @@ fn the_computing_of_a_handshake_counts_towards_its_cost() {
 #[test]
 fn a_suspect_shares_no_connection_for_a_while() {
     let mut schedule = open::<2>();
-    schedule.suspect(address(0));
+    schedule.note_suspect(address(0));
     schedule.wait(PENALTY);
     let index = schedule.pass(0, PORT, Kind::Produce);
     assert_eq!(schedule.send(4, PORT, Kind::Produce), None);

@@ -22,7 +22,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             let Requester { address, since, .. } = *self.client(client);
             let is_useless = match conduct {
                 // A device that opens a socket for each bad request would otherwise queue handshakes without limit.
-                Conduct::Left { .. } if self.deserters.has(address, PENALTY) => true,
+                Conduct::Left { .. } if self.departed_suspects.has(address, PENALTY) => true,
                 // A request whose client has timed out would only delay the others, until they time out too.
                 Conduct::Left { has_records: false } => self.now - since >= OVERDUE,
                 _ => false,
