@@ -1,5 +1,51 @@
-//! Encodes and decodes the messages of the Apache Kafka protocol, without `std`, an allocator or `unsafe`.
+//! Writes and reads records, and every message of the Apache Kafka protocol, without `std`, an allocator or `unsafe`.
 //!
+//! # Write and read records
+//! An `AsyncConnection` has one call for each job on a partition. It needs the feature `embedded-io-async`, and works on any
+//! socket with the traits of that crate. `Connection` has the same calls for blocking code, with the feature `embedded-io` or
+//! `std`.
+//!
+//! ```
+//! # #[cfg(feature = "embedded-io-async")]
+//! # mod example {
+//! use embedded_io_async::{Read, Write};
+//! use kafka_codec::record::{PartitionReader, Record, StreamedRecord};
+//! use kafka_codec::{AsyncConnection, session::io::Result};
+//!
+//! /// Writes a record to partition 0, and reads from there. `socket` is connected to the partition's leader.
+//! async fn write_and_read<T: Read + Write>(
+//!     socket: T,
+//!     timestamp: i64,
+//!     mut handle: impl FnMut(StreamedRecord<'_>),
+//! ) -> Result<(), T::Error> {
+//!     let (mut incoming, mut outgoing) = ([0; 512], [0; 512]);
+//!     let mut kafka = AsyncConnection::new(socket, "boiler-7", &mut incoming, &mut outgoing);
+//!
+//!     let record = Record { timestamp, value: Some(b"21.5"), ..Default::default() };
+//!     let offset = kafka.produce("readings", 0, [record]).await?;
+//!
+//!     let (mut reader, mut buffer) = (PartitionReader::new(offset), [0; 256]);
+//!     let mut records = kafka.fetch("readings", 0, &mut reader, &mut buffer);
+//!     while let Some(record) = records.next().await? {
+//!         handle(record);
+//!     }
+//!     Ok(())
+//! }
+//! # }
+//! ```
+//!
+//! | To | Call |
+//! |---|---|
+//! | Find the broker that leads a partition | `find_leader` |
+//! | Write or read records | `produce`, `fetch` |
+//! | Write or read a value that is larger than memory | `produce_large`, `download` |
+//! | Find a partition's first offset, its end, or the offset at a time | `find_offset` |
+//! | Authenticate with SASL | `login` |
+//!
+//! The calls do not reconnect or retry. After an error, its method `remedy` says what to do. In the repository, `docs/codec.md`
+//! has a whole device that keeps working through restarts of brokers.
+//!
+//! # Read and write any message
 //! Every request and response of Kafka 3.9 and 4.4 is a struct in [`api`]. There are three ways to read a message:
 //!
 //! 1. If the message fits in your buffer, decode it with [`Message::decode`]. The struct borrows the buffer.
@@ -59,14 +105,13 @@
 //!
 //! | Job | Use |
 //! |---|---|
-//! | Write or read records, also values that are larger than memory | `produce`, `fetch` and the other calls of a `Connection` or an `AsyncConnection` |
-//! | Talk to a broker | `Connection`, with the feature `std` or `embedded-io`; [`session`] does the same without I/O |
+//! | Send any request to a broker | The methods `call` and `send` of a connection; [`session`] does the same without I/O |
 //! | Read and write without choosing a buffer | `call_owned`, `OwnedMessage` and `encode_to_vec`, with the feature `std` |
 //! | Link only the versions that are known at compile time | [`Pinned`]; `Connection::send_pinned` |
 //! | Use named constants for the values of Kafka's enumerations | [`api::constants`] |
 //! | Pass frames of any size between clients and brokers, in a few KB of RAM | [`gateway`] |
 //! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to overwrite values of fixed size in place |
-//! | Read and write records, compressed or not | [`record`] |
+//! | Encode and decode record batches, compressed or not | [`record`] |
 //! | Read records from the events of a Fetch response | [`PartitionReader::stream`](record::PartitionReader::stream) |
 //! | Read such records in chunks | [`PartitionReader::chunks`](record::PartitionReader::chunks) |
 //! | Watch or change the traffic of other programs | [`exchange`] |
@@ -101,8 +146,8 @@
 //!
 //! Brokers respond with error codes. [`ErrorCode::remedy`] tells what to do after each of them.
 //!
-//! Decoding accepts everything that Kafka's Java classes accept. To accept only what they write, for example in
-//! tests, use [`Mode::Strict`].
+//! Decoding accepts what Kafka's Java classes accept, except that a `&str` has to be valid UTF-8. [`Mode`] lists the other
+//! differences. To accept only what those classes write, for example in tests, use [`Mode::Strict`].
 //!
 //! # Features
 //! No feature is enabled by default.

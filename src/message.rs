@@ -224,8 +224,8 @@ pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
 
     /// Decodes a message of this version, without its header.
     ///
-    /// Accepts everything that Kafka's Java classes accept. Ignores bytes after the end of the message, as
-    /// brokers do. To accept only what the Java classes write, use
+    /// Accepts what Kafka's Java classes accept, except that strings have to be valid UTF-8. Ignores bytes after the
+    /// end of the message, as brokers do. To accept only what the Java classes write, use
     /// [`decode_with_mode`](Self::decode_with_mode).
     ///
     /// # Errors
