@@ -1,13 +1,16 @@
 //! Joins the tutorial's programs in `tutorial.rs`, and the functions that users have copied from an earlier guide in `guide.rs`.
 //! Each is a module with the name of its first async function. The modules whose names begin with `async_` have the async forms.
+//! `readme.rs` is the README's first program, with the broker's address as an argument.
 
 use std::{env, fs, io, path::Path};
 
 const TUTORIAL: &str = "../../docs/codec.md";
+const README: &str = "../../README.md";
 const COPIED: &str = "copied";
 
 fn main() -> io::Result<()> {
     println!("cargo:rerun-if-changed={TUTORIAL}");
+    println!("cargo:rerun-if-changed={README}");
     println!("cargo:rerun-if-changed={COPIED}");
     let directory = env::var_os("OUT_DIR").expect("Cargo sets it");
     let page = fs::read_to_string(TUTORIAL)?;
@@ -20,6 +23,14 @@ fn main() -> io::Result<()> {
         tutorial += &format!("pub mod {name} {{\n{import}{block}}}\n");
     }
     fs::write(Path::new(&directory).join("tutorial.rs"), tutorial)?;
+
+    let readme = fs::read_to_string(README)?;
+    let program = readme.split("```").find_map(|block| block.strip_prefix("rust,no_run\n"));
+    let program = program
+        .expect("the README has a program for a broker")
+        .replace("fn main()", "fn run(broker: &str)")
+        .replace(r#""localhost:9092""#, "broker");
+    fs::write(Path::new(&directory).join("readme.rs"), program)?;
 
     let len = word_after(&page, "give each buffer at least ").expect("the tutorial names the size");
     let mut guide = format!("pub const LOGIN_BUFFER_LEN: usize = {len};\n");

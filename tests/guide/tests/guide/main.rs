@@ -1,7 +1,11 @@
-//! The tests of the tutorial, of the functions that users have copied, and of the examples. They need no real broker.
+//! The tests of the README, of the tutorial, of the functions that users have copied, and of the examples. They need no real broker.
 
+#[path = "../../../../edge/tests/host/broker.rs"]
+#[allow(dead_code, reason = "the client's tests use the rest")]
+mod broker;
 mod device;
 mod link;
+mod readme;
 mod retries;
 mod services;
 mod simulated;

@@ -1,13 +1,9 @@
 //! The calls, the copied functions and the codec's examples work on the simulated Kafka 4.4, and on each imitated service.
 
-#[path = "../../../../edge/tests/host/broker.rs"]
-#[allow(dead_code, reason = "the client's tests use the rest")]
-mod broker;
-
 #[path = "../../../codec/server/batches.rs"]
 mod batches;
 
-use broker::Broker;
+use crate::broker::Broker;
 use kafka_codec::ErrorCode;
 use kafka_sim::{Cluster, Mechanism, Service, Settings};
 use std::fs::{self, File};
