@@ -24,6 +24,7 @@
 //!     let record = Record { timestamp, value: Some(b"21.5"), ..Default::default() };
 //!     let offset = kafka.produce("readings", 0, [record]).await?;
 //!
+//!     // One `fetch` returns about 16 KB. To read more, repeat it with the same reader until `records.is_at_end()`.
 //!     let (mut reader, mut buffer) = (PartitionReader::new(offset), [0; 256]);
 //!     let mut records = kafka.fetch("readings", 0, &mut reader, &mut buffer);
 //!     while let Some(record) = records.next().await? {
