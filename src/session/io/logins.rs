@@ -23,8 +23,8 @@ macro_rules! logins {
             ///   that it knows the password, or breaks the rules of the mechanism.
             /// - The errors of [`receive`](Self::receive) if a response is malformed.
             ///
-            /// An error closes the connection, even a timeout. To go on after a timeout, [`run`](Self::run) the
-            /// task [`Login`](crate::session::Login) instead.
+            /// Once SASL has begun, an error closes the connection, even a timeout. To go on after a timeout,
+            /// [`run`](Self::run) the task [`Login`](crate::session::Login) instead.
             ///
             /// A write that fails with `Interrupted` is repeated, so **a bare stream of embedded-tls can [reveal the
             /// password](crate::session::io#transports-that-can-resume).**
