@@ -148,3 +148,19 @@ fn reading_progresses_if_each_wait_of_next_is_cancelled() {
     }
     assert_eq!(len, Some(200));
 }
+
+#[test]
+fn bytes_after_a_response_end_the_connection_at_the_next_call() {
+    let surplus: [fn(&mut Broker); 3] = [
+        |broker| broker.outbox.extend(b"\r\nCLOSED\r\n"),
+        |broker| broker.outbox.push_back(0),
+        |broker| broker.outbox.extend(broker.outbox.clone()),
+    ];
+    for (add, next) in surplus.into_iter().flat_map(|add| Call::ALL.map(|next| (add, next))) {
+        let kafka = &mut Broker { after_request: Some(add), ..Broker::sample() }.connect(4_096);
+        block_on(Call::Produce.make(kafka)).unwrap();
+        kafka.io_mut().after_request = None;
+        let error = block_on(next.make(kafka)).unwrap_err();
+        assert_eq!((error.remedy(), kafka.is_open()), (Remedy::Locate, false), "{next:?}: {error}");
+    }
+}
