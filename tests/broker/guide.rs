@@ -1,11 +1,9 @@
-//! The calls and the copied functions work with each mechanism, and they and the examples read past many aborted transactions.
+//! The calls work with each mechanism, and they and the examples read past many aborted transactions.
 
 use super::clients::{built, example, limited};
 use super::topic::{Topic, Transaction};
 use super::{brokers, environment, logins};
 use kafka_codec::record::Record;
-
-const WAYS: [&str; 2] = ["calls", "copied"];
 
 /// Runs `tests/guide`, and returns what it prints.
 fn guide(arguments: &[&str]) -> String {
@@ -19,13 +17,11 @@ fn guide(arguments: &[&str]) -> String {
 fn the_guide_works_with_each_mechanism() {
     let (broker, token) = (environment("KAFKA_CODEC_SASL"), logins::token(600));
     for mechanism in ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"] {
-        for way in WAYS {
-            let topic = format!("{way}-{mechanism}");
-            Topic::create(&topic, &[1], &[]);
-            let password = if mechanism == "OAUTHBEARER" { &token } else { "alice-secret" };
-            let printed = guide(&[way, &broker, &topic, mechanism, "alice", password]);
-            assert_eq!(printed, "reading\npicture\n".repeat(2));
-        }
+        let topic = format!("calls-{mechanism}");
+        Topic::create(&topic, &[1], &[]);
+        let password = if mechanism == "OAUTHBEARER" { &token } else { "alice-secret" };
+        let printed = guide(&[&broker, &topic, mechanism, "alice", password]);
+        assert_eq!(printed, "reading\npicture\n".repeat(2));
     }
 }
 
@@ -47,10 +43,7 @@ fn records_around_nine_aborted_transactions_arrive() {
     job.into_iter().for_each(|task| task.end(topic, false));
     begin(topic, "survivor", "after").end(topic, true);
 
-    for (way, runs) in WAYS.into_iter().zip(1..) {
-        let expected = format!("before\nduring\nafter\n{}", "reading\npicture\n".repeat(runs));
-        assert_eq!(guide(&[way, broker, name]), expected.repeat(2));
-    }
+    assert_eq!(guide(&[broker, name]), "before\nduring\nafter\nreading\npicture\n".repeat(2));
     for consumer in ["read_records", "consume_in_pieces"] {
         assert_eq!(
             example(consumer, broker, &[name, "0", "3"], ""),
@@ -70,11 +63,8 @@ fn records_around_nine_aborted_transactions_arrive() {
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn readers_do_not_create_a_misspelt_topic() {
     // Each would find a topic that the previous one had created.
-    let guides = WAYS.map(|way| ("kafka-codec-guide", Some(way)));
-    let examples = ["examples/consume_in_pieces", "examples/read_records"].map(|name| (name, None));
-    for (program, way) in [guides, examples].concat() {
-        let output =
-            limited(built(program)).args(way).args([&brokers()[0], "mispelt"]).output().unwrap();
+    for program in ["kafka-codec-guide", "examples/consume_in_pieces", "examples/read_records"] {
+        let output = limited(built(program)).args([&brokers()[0], "mispelt"]).output().unwrap();
         let error = String::from_utf8(output.stderr).unwrap();
         assert!(error.contains("UNKNOWN_TOPIC"), "{program}: {error}");
     }
@@ -110,6 +100,6 @@ fn find_offset_begins_after_deleted_records_and_ends_before_an_open_transaction(
     topic.append(&[record("deleted"), record("kept")]);
     assert_eq!(topic.delete_records(1, 5_000), Ok(()));
     let transaction = Transaction::begin("ends", topic, &[record("open"); 3]);
-    WAYS.into_iter().for_each(|way| assert_eq!(guide(&[way, broker, name]), "kept\n".repeat(2)));
+    assert_eq!(guide(&[broker, name]), "kept\n".repeat(2));
     transaction.end(topic, false);
 }

@@ -1,17 +1,14 @@
-//! Joins the tutorial's programs in `tutorial.rs`, and the functions that users have copied from an earlier guide in `guide.rs`.
-//! Each is a module with the name of its first async function. The modules whose names begin with `async_` have the async forms.
-//! `readme.rs` is the README's first program, with the broker's address as an argument.
+//! Joins the tutorial's programs in `tutorial.rs`, each as a module with the name of its first async function. `readme.rs` is the
+//! README's first program, with the broker's address as an argument.
 
 use std::{env, fs, io, path::Path};
 
 const TUTORIAL: &str = "../../docs/codec.md";
 const README: &str = "../../README.md";
-const COPIED: &str = "copied";
 
 fn main() -> io::Result<()> {
     println!("cargo:rerun-if-changed={TUTORIAL}");
     println!("cargo:rerun-if-changed={README}");
-    println!("cargo:rerun-if-changed={COPIED}");
     let directory = env::var_os("OUT_DIR").expect("Cargo sets it");
     let page = fs::read_to_string(TUTORIAL)?;
     let mut tutorial = String::new();
@@ -33,38 +30,7 @@ fn main() -> io::Result<()> {
     fs::write(Path::new(&directory).join("readme.rs"), program)?;
 
     let len = word_after(&page, "give each buffer at least ").expect("the tutorial names the size");
-    let mut guide = format!("pub const LOGIN_BUFFER_LEN: usize = {len};\n");
-    for name in ["produce", "leader", "fetch", "find_offset", "upload", "download"] {
-        let code = fs::read_to_string(format!("{COPIED}/{name}.rs"))?;
-        guide += &format!("pub mod {name} {{\n{code}}}\n");
-        guide += &format!("pub mod async_{name} {{\n{}}}\n", asynchronous(&code));
-    }
-    fs::write(Path::new(&directory).join("guide.rs"), guide)
-}
-
-/// Changes a function as that guide's section on async firmware said.
-fn asynchronous(block: &str) -> String {
-    const WAITING: [&str; 9] = [
-        ".send_pinned(",
-        "events.next(",
-        ".capture(",
-        ".upload(",
-        ".write_all(",
-        ".finish(",
-        " handle(",
-        " program(",
-        " read(",
-    ];
-    let block = block
-        .replace("embedded_io", "embedded_io_async")
-        .replace("pub fn", "pub async fn")
-        .replace("Connection", "AsyncConnection")
-        .replace("FnMut", "AsyncFnMut");
-    let convert = |line: &str| match WAITING.iter().any(|call| line.contains(call)) {
-        true => line.replace(")?", ").await?"),
-        false => line.into(),
-    };
-    block.split_inclusive('\n').map(convert).collect()
+    fs::write(Path::new(&directory).join("login_buffer_len.rs"), len)
 }
 
 fn word_after<'t>(text: &'t str, start: &str) -> Option<&'t str> {

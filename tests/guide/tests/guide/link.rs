@@ -3,9 +3,9 @@
 use embassy_futures::yield_now;
 use embedded_io::ErrorKind;
 use kafka_codec::api::constants::{IsolationLevel, ListOffsetsTimestamp};
-use kafka_codec::api::{fetch::*, list_offsets::*, metadata::*, produce::ProduceResponse};
+use kafka_codec::api::{fetch::*, list_offsets::*};
 use kafka_codec::record::{BatchOptions, Record, encode_batch};
-use kafka_codec::{ApiKey, AsyncConnection, Connection, ErrorCode, Records, compose, frame};
+use kafka_codec::{ApiKey, AsyncConnection, ErrorCode, Records, compose, frame};
 use std::collections::VecDeque;
 use std::task::{Context, Poll, Waker};
 
@@ -49,10 +49,6 @@ impl Link {
         let (producer_id, first_offset) = (self.end(), self.end());
         self.aborted.push(AbortedTransaction { producer_id, first_offset, ..Default::default() });
         self.committed(values)
-    }
-
-    pub(crate) fn connect(self) -> Connection<'static, Self> {
-        Connection::new(self, "", vec![0; 100].leak(), vec![0; 256].leak())
     }
 
     pub(crate) fn connect_async(self) -> AsyncConnection<'static, Self> {
@@ -102,14 +98,7 @@ impl Link {
                 let topics = [compose!(ListOffsetsTopicResponse { partitions })];
                 request.respond(&compose!(ListOffsetsResponse { topics }), out)?
             }
-            ApiKey::METADATA => {
-                assert!(!request.decode::<MetadataRequest<'_>>()?.allow_auto_topic_creation);
-                let partitions = [compose!(MetadataResponsePartition { leader_id: 1 })];
-                let topics = [compose!(MetadataResponseTopic { partitions })];
-                let brokers = [compose!(MetadataResponseBroker { node_id: 1 })];
-                request.respond(&compose!(MetadataResponse { brokers, topics }), out)?
-            }
-            _ => request.respond(&ProduceResponse::default(), out)?,
+            api => panic!("the updater sends no {api:?}"),
         });
         Ok(())
     }

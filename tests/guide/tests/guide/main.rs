@@ -1,4 +1,4 @@
-//! The tests of the README, of the tutorial, of the functions that users have copied, and of the examples. They need no real broker.
+//! The tests of the README, of the tutorial and of the examples. They need no real broker.
 
 #[path = "../../../../edge/tests/host/broker.rs"]
 #[allow(dead_code, reason = "the client's tests use the rest")]
@@ -6,17 +6,11 @@ mod broker;
 mod device;
 mod link;
 mod readme;
-mod retries;
 mod services;
 mod simulated;
 mod steps;
 mod tls;
 mod update;
-
-#[allow(dead_code, unreachable_pub, reason = "the guide's code is written for a library")]
-mod guide {
-    include!(concat!(env!("OUT_DIR"), "/guide.rs"));
-}
 
 #[allow(unreachable_pub, reason = "the tutorial's code is written for a library")]
 mod tutorial {

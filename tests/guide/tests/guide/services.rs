@@ -1,4 +1,4 @@
-//! The calls, the copied functions and the codec's examples work on the simulated Kafka 4.4, and on each imitated service.
+//! The calls and the codec's examples work on the simulated Kafka 4.4, and on each imitated service.
 
 #[path = "../../../codec/server/batches.rs"]
 mod batches;
@@ -47,23 +47,18 @@ fn has_timestamps(cluster: &Cluster) -> bool {
 }
 
 #[test]
-fn the_calls_and_the_copied_functions_work_on_each_service_with_each_mechanism() {
+fn the_calls_work_on_each_service_with_each_mechanism() {
     // A connection string of Event Hubs is about this long.
     let (user, password) = ("$ConnectionString", &"s".repeat(220));
-    for (service, way) in
-        SERVICES.into_iter().flat_map(|service| [(service, "calls"), (service, "copied")])
-    {
+    for service in SERVICES {
         for mechanism in ["", "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"] {
             let (users, arguments) = match mechanism {
                 "" => (vec![], vec!["t"]),
                 _ => (vec![(user.into(), password.into())], vec!["t", mechanism, user, password]),
             };
             let broker = start(service, users);
-            let printed = run(
-                GUIDE.as_ref(),
-                &[&[way, &broker.address], &arguments[..]].concat(),
-                Stdio::null(),
-            );
+            let printed =
+                run(GUIDE.as_ref(), &[&[&*broker.address], &arguments[..]].concat(), Stdio::null());
             assert!(broker.cluster(has_timestamps));
             assert_eq!(printed, "reading\npicture\n".repeat(2));
         }

@@ -14,6 +14,9 @@ use std::{ops::Range, time::Duration};
 /// The name of a case, the name of its image, and the function that measures it.
 type Case = (&'static str, &'static str, fn(&Image) -> Count);
 
+/// The image that downloads with an unpacker.
+const UNPACKING: &str = "call_download_compressed";
+
 pub(crate) const CASES: &[Case] = &[
     ("known-loop", "known_loop", known_loop),
     // The cost of a wake depends on how full the store's pages are, so this averages a whole round of them.
@@ -22,35 +25,29 @@ pub(crate) const CASES: &[Case] = &[
     ("wake/scram-second", "wake_scram", |image| wakes(image, 1..2)),
     ("wake/scram", "wake_scram", |image| wakes(image, 1..27)),
     ("call/produce", "call_produce", |image| produce(image, 1)),
-    ("call/fetch-batches-of-50", "call_fetch", |image| stream(image, &[], 50)),
-    ("call/fetch-batches-of-1", "call_fetch", |image| stream(image, &[], 1)),
+    ("call/produce-large", "call_produce_large", upload),
+    ("call/fetch-batches-of-50", "call_fetch", |image| fetch(image, &[], 50)),
+    ("call/fetch-batches-of-1", "call_fetch", |image| fetch(image, &[], 1)),
+    ("call/fetch-with-header", "call_fetch", |image| {
+        fetch(image, &[RecordHeader { key: b"unit", value: Some(b"celsius") }], 50)
+    }),
     ("call/download", "call_download", |image| download_code(image, Compression::None)),
-    ("produce/1", "produce_request", |image| produce(image, 1)),
-    ("produce/50", "produce_request", |image| produce(image, 50)),
-    ("produce/round-trip", "produce", |image| produce(image, 1)),
-    ("leader", "leader", leader),
-    ("upload", "upload", upload),
-    ("download/plain", "download", |image| download_code(image, Compression::None)),
-    ("download/walk", "download_walk", |image| download_code(image, Compression::None)),
-    ("download/lz4", "download_compressed", |image| download_code(image, Compression::Lz4)),
-    ("download/gzip", "download_compressed", |image| download_code(image, Compression::Gzip)),
-    ("download/lz4-log", "download_compressed", |image| {
+    ("call/download-lz4", UNPACKING, |image| download_code(image, Compression::Lz4)),
+    ("call/download-gzip", UNPACKING, |image| download_code(image, Compression::Gzip)),
+    ("call/download-lz4-log", UNPACKING, |image| {
         download(image, samples::content("log"), Compression::Lz4)
     }),
-    ("download/gzip-log", "download_compressed", |image| {
+    ("call/download-gzip-log", UNPACKING, |image| {
         download(image, samples::content("log"), Compression::Gzip)
     }),
-    ("download/lz4-binary", "download_compressed", |image| {
+    ("call/download-lz4-binary", UNPACKING, |image| {
         download(image, samples::content("binary"), Compression::Lz4)
     }),
-    ("download/gzip-binary", "download_compressed", |image| {
+    ("call/download-gzip-binary", UNPACKING, |image| {
         download(image, samples::content("binary"), Compression::Gzip)
     }),
-    ("stream/batches-of-50", "stream", |image| stream(image, &[], 50)),
-    ("stream/batches-of-1", "stream", |image| stream(image, &[], 1)),
-    ("stream/with-header", "stream", |image| {
-        stream(image, &[RecordHeader { key: b"unit", value: Some(b"celsius") }], 50)
-    }),
+    ("produce/1", "produce_request", |image| produce(image, 1)),
+    ("produce/50", "produce_request", |image| produce(image, 50)),
     ("metadata/structs", "structs", |image| structs(image, 12)),
     ("metadata/structs-v8", "structs", |image| structs(image, 8)),
     ("metadata/pinned", "pinned", |image| metadata(image, |from| samples::bytes(from, 12))),
@@ -108,10 +105,6 @@ fn produce(image: &Image, records: usize) -> Count {
     Count { profile: board.profile, units: 1 }
 }
 
-fn leader(image: &Image) -> Count {
-    expect_output(image, Board::new(&[]), b"localhost", 1)
-}
-
 fn upload(image: &Image) -> Count {
     let mut board = Board::new(&[]);
     board.flash = machine_code(LARGE_VALUE);
@@ -140,7 +133,7 @@ fn download(image: &Image, value: &[u8], compression: Compression) -> Count {
 }
 
 /// Fetches 100 readings.
-fn stream(image: &Image, headers: &[RecordHeader<'_>], per_batch: usize) -> Count {
+fn fetch(image: &Image, headers: &[RecordHeader<'_>], per_batch: usize) -> Count {
     const RECORDS: usize = 100;
     let records = Vec::from_iter((0..per_batch as i64).map(|index| Record {
         timestamp: FIRST_TIMESTAMP + index * 1_000,

@@ -28,16 +28,6 @@ macro_rules! entry {
     };
 }
 
-/// Defines the module `guide` with a program that `build.rs` has extracted.
-#[macro_export]
-macro_rules! guide {
-    ($name:literal) => {
-        mod guide {
-            include!(concat!(env!("OUT_DIR"), "/", $name));
-        }
-    };
-}
-
 /// Counts the instructions of `work`.
 pub fn count<T>(work: impl FnOnce() -> T) -> T {
     send(call::COUNT, &[], 1);

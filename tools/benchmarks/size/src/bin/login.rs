@@ -1,4 +1,4 @@
-//! The image `guide_download`, with a login by PLAIN that negotiates versions.
+//! The image `events_download`, with a login by PLAIN that negotiates versions.
 #![no_std]
 #![no_main]
 

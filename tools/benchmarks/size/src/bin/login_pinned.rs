@@ -1,4 +1,4 @@
-//! The image `guide_download`, with a login by PLAIN in pinned versions.
+//! The image `events_download`, with a login by PLAIN in pinned versions.
 #![no_std]
 #![no_main]
 

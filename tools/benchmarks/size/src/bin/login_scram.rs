@@ -1,4 +1,4 @@
-//! The image `guide_download`, with a login by SCRAM-SHA-256 in pinned versions.
+//! The image `events_download`, with a login by SCRAM-SHA-256 in pinned versions.
 #![no_std]
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! Encodes the request of the guide's `produce`, with a record for each 20 bytes of the input.
+//! Encodes a Produce request in a fixed version, with a record for each 20 bytes of the input.
 #![no_std]
 #![no_main]
 

@@ -7,7 +7,10 @@ mod sensor;
 use board::Socket;
 use core::hint::black_box;
 
-board::guide!("flush");
+mod guide {
+    include!(concat!(env!("OUT_DIR"), "/flush.rs"));
+}
+
 board::entry!(|retained| {
     let retained = retained.first_chunk_mut()?;
     sensor::wake(|sensor| guide::flush(sensor, &mut Socket, retained, || black_box([7; _])))

@@ -1,5 +1,4 @@
-//! Makes each call of a connection with a socket, arguments and errors that the compiler cannot predict. Each function does the
-//! job of one in `guide`.
+//! Makes each call of a connection with a socket, arguments and errors that the compiler cannot predict.
 #![allow(dead_code, reason = "each image uses a part")]
 
 use crate::guide::{Result, Socket, connected, handle, program, topic};

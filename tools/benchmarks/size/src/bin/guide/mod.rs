@@ -1,29 +1,16 @@
-//! Calls the functions in tests/guide/copied with a socket, arguments and errors that the compiler cannot predict.
+//! A socket, arguments and errors that the compiler cannot predict, for the images with a connection.
 #![allow(dead_code, reason = "each image uses a part")]
+
+mod download;
 
 use core::hint::black_box;
 use embedded_io::{ErrorKind, ErrorType, Read, Write};
 use kafka_codec::{Connection, record::PartitionReader, session::io};
 
-include!(concat!(env!("OUT_DIR"), "/guide.rs"));
-
 pub(crate) type Result<T> = io::Result<T, ErrorKind>;
 
 pub(crate) fn topic() -> &'static str {
     black_box("readings")
-}
-
-pub(crate) fn produce() -> Result<i64> {
-    produce::produce(Socket, topic(), size::input(), black_box(0))
-}
-
-/// Finds the leader, and fetches.
-pub(crate) fn consume() {
-    connected(|kafka| {
-        black_box(leader::leader(kafka, topic())?);
-        let reader = &mut PartitionReader::new(0);
-        fetch::fetch(kafka, topic(), black_box(reader), |record| handle(record))
-    });
 }
 
 pub(crate) fn download_after(login: impl FnOnce(&mut Connection<'_, Socket>) -> Result<()>) {

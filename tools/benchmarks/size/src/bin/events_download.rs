@@ -1,4 +1,4 @@
-//! The guide's `download`.
+//! A download with `send_pinned`, `events` and `chunks` in place of the call.
 #![no_std]
 #![no_main]
 

@@ -1,4 +1,4 @@
-// The guide of 0.1.5 printed this function, and users have copied it. It has to keep working, so do not change it.
+//! Downloads a value of any size with `send_pinned`, `events` and `chunks`.
 
 use embedded_io::{Read, Write};
 use kafka_codec::api::{constants::IsolationLevel, fetch::*};
@@ -9,14 +9,15 @@ const FETCH: Pinned<FetchRequest<'_>, 6> = Pinned::NEWEST;
 
 /// Fetches one batch of partition 0, and advances `reader`. Returns the length of the image in flash, if it is verified.
 /// `program` erases as needed, and writes a page at an address. Each record overwrites the previous one, from address 0.
-pub fn download<T: Read + Write, E: From<Error<T::Error>>>(
+pub(crate) fn download<T: Read + Write, E: From<Error<T::Error>>>(
     kafka: &mut Connection<'_, T>,
     topic: &str,
     reader: &mut PartitionReader,
     mut program: impl FnMut(usize, &[u8]) -> Result<(), E>,
 ) -> Result<Option<usize>, E> {
     // A broker sends the first batch even if it is above this limit.
-    let partitions = [compose!(FetchPartition { fetch_offset: reader.next_offset(), partition_max_bytes: 1 })];
+    let partitions =
+        [compose!(FetchPartition { fetch_offset: reader.next_offset(), partition_max_bytes: 1 })];
     let topics = [compose!(FetchTopic { topic, partitions })];
     // Without this level, the image of an aborted transaction would count too.
     let isolation_level = IsolationLevel::READ_COMMITTED;
