@@ -31,7 +31,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The part `api` builds the released commit.
+          # The part `released` builds the released commit.
           fetch-depth: 0
       # Debian's Node.js is too old for Playwright.
       - uses: actions/setup-node@v7

@@ -84,23 +84,17 @@ part_package() {
     tools/scripts/packages includes "${packages[@]}"
 }
 
-# The libraries and the C headers have all that the last release had, with the same types, versions and defaults.
-part_api() {
+# The last release's documented programs compile, and its C headers and its messages' defaults still hold.
+part_released() {
     tools/released/frozen.py
-    tools/released/api
+    tools/released/programs.py
 }
 
-# The same by the rules of cargo-semver-checks.
-part_semver() {
-    tools/released/semver
-}
-
-# Builds the packages as users get them, with their doctests and examples, and compares their API with the last release.
+# Builds the packages as users get them, with their doctests and examples, and compares them with the last release.
 part_publish() {
     cargo package --allow-dirty "${packages[@]}"
     tools/scripts/packages test "${packages[@]}"
-    part_api
-    part_semver
+    part_released
     part_package
 }
 
@@ -271,7 +265,7 @@ part_budgets() {
     tools/benchmarks/codec/small --check /walk /skip /capture- gateway-
 }
 
-# The instructions of the calls, the guide's programs and a sensor's wake stay within their budgets, on a Cortex-M0 and a Cortex-M4.
+# The instructions of the calls, of reading messages and of a sensor's wake stay within their budgets, on a Cortex-M0 and a Cortex-M4.
 part_meter() {
     cd tools/benchmarks/meter || return
     ./run

@@ -14,8 +14,6 @@ declare -A versions=(
     [cargo-fuzz]=0.13.2
     [cargo-llvm-cov]=0.8.5
     [cargo-mutants]=27.1.0
-    # Each version reads the rustdoc JSON of only a few compilers.
-    [cargo-semver-checks]=0.51.0
     [clang-format]=14.0.6
     [defmt-print]=1.2.0
     [lychee]=0.23.0

@@ -1,4 +1,4 @@
-/* With after.h, the same test for C as sample.rs is for Rust. */
+/* With after.h, this tests the comparison of headers. It has to report each name that begins with "breaks", and no other. */
 #define breaks_value 1
 #define keeps_value 1
 #define breaks_long_macro(a) \
