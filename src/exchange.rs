@@ -5,14 +5,9 @@
 //! a fixed amount of memory, does no I/O, and also accepts messages that are newer than this crate. [`Addresses`] finds
 //! the addresses of brokers in responses.
 //!
-//! For a whole proxy, see the module [`gateway`](crate::gateway), whose items are also available here.
+//! For a whole proxy, see the module [`gateway`](crate::gateway).
 
 pub use crate::gateway::addresses::{AddressPart, Addresses};
-#[cfg(feature = "embedded-io-async")]
-#[doc(no_inline)]
-pub use crate::gateway::{Brokers, End, InvalidBootstrap, Site, Timeouts, Upstream};
-#[doc(no_inline)]
-pub use crate::gateway::{Gateway, Pipe, Stop, StopReason};
 
 use crate::error::{Error, ErrorKind, Result, SessionFault};
 use crate::frame::{

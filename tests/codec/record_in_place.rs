@@ -4,7 +4,7 @@
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use kafka_codec::record::*;
 use kafka_codec::session::Session;
-use kafka_codec::{Encoder, Message, Records, Uuid};
+use kafka_codec::{Encoder, Message, Records};
 
 fn batch(room: &mut [u8]) -> kafka_codec::Result<usize> {
     let mut builder = BatchBuilder::new(room, BatchOptions::default())?;
@@ -173,35 +173,5 @@ fn records_at_once_are_the_records_one_by_one() {
                 assert_eq!(error.unwrap_err().needed(), Some(size));
             }
         }
-    }
-}
-
-/// `write_produce` is a shorter way to write what the struct says.
-#[test]
-#[expect(deprecated)]
-fn a_request_for_one_batch_is_that_of_the_struct() {
-    let mut alone = [0xa5; 200];
-    let size = batch(&mut alone).unwrap();
-    let topic_id = Uuid([7; 16]);
-    for version in [3, 9, 13] {
-        let partitions = [PartitionProduceData {
-            index: 2,
-            records: Some(Records(&alone[..size])),
-            ..PartitionProduceData::default()
-        }];
-        let partition_data = (&partitions).into();
-        // Newer versions have the id of the topic, and older ones its name.
-        let topics = [match version {
-            13 => TopicProduceData { topic_id, partition_data, ..TopicProduceData::default() },
-            _ => TopicProduceData { name: "topic", partition_data, ..TopicProduceData::default() },
-        }];
-        let mut expected = [0xa5; 300];
-        let len = ProduceRequest::new((&topics).into()).encode(version, &mut expected).unwrap();
-
-        let mut buffer = [0xa5; 300];
-        let mut encoder = Encoder::new(&ProduceRequest::SCHEMA, version, &mut buffer).unwrap();
-        kafka_codec::record::write_produce(&mut encoder, "topic", topic_id, 2, batch).unwrap();
-        assert_eq!(encoder.finish(), Ok(len));
-        assert_eq!(buffer, expected);
     }
 }

@@ -175,13 +175,10 @@ fn buffer_that_is_too_small_gives_the_size_needed() {
 }
 
 #[test]
-#[expect(deprecated)]
-fn options_of_a_header_build_a_new_batch_that_ends_at_its_last_record() {
-    let options = BatchOptions::of(&header(&compacted(IDEMPOTENT, &[100])));
-    assert_eq!(options, IDEMPOTENT);
+fn new_batch_with_a_base_offset_ends_at_its_last_record() {
     for count in [1, 6] {
         let mut out = [0xa5; 256];
-        let len = encode_batch(options, vec![record((0, 1)); count], &mut out).unwrap();
+        let len = encode_batch(IDEMPOTENT, vec![record((0, 1)); count], &mut out).unwrap();
         assert_eq!(header(&out[..len]).last_offset(), 99 + count as i64);
     }
 }

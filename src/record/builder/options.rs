@@ -83,18 +83,6 @@ impl BatchOptions {
         Self { producer_id, producer_epoch, base_sequence: 0, ..Self::DEFAULT }
     }
 
-    /// Returns the options for a new batch with the base offset, producer and attributes of `header`.
-    ///
-    /// The new batch ends at its last record, but a compacted batch may end later. To rebuild a batch of a log
-    /// or a Fetch response, use [`BatchRebuilder`](super::BatchRebuilder), which keeps the end.
-    #[deprecated(
-        since = "0.1.2",
-        note = "use `BatchRebuilder`, or consumers may never get past a compacted batch"
-    )]
-    pub const fn of(header: &BatchHeader) -> Self {
-        Self::from_header(header)
-    }
-
     /// Returns the values of `header` that do not depend on the records.
     pub(crate) const fn from_header(header: &BatchHeader) -> Self {
         let attributes = header.attributes;
