@@ -5,9 +5,7 @@
 //! expression of type [`Spec`], so the compiler reports a mistake in it as a type error at that field.
 
 // `spec` has the properties that a field can have, and `support` the functions that the generated code calls.
-// `late` handles the definitions that have grown since their release.
 
-mod late;
 mod spec;
 #[doc(hidden)]
 pub mod support;
@@ -137,7 +135,6 @@ macro_rules! structure {
                 const DEFAULT: Self = Self::__SPECS.default;
                 type Leaf = support::Nested;
                 type With<'b> = $name<'b>;
-                type All = Self;
 
                 $crate::tuned! {
                     fn read<__V: support::VersionSet>(
@@ -187,9 +184,8 @@ macro_rules! structure {
                     $crate::__if_tagged! { [$($(.$rule)*)*] {
                         if !fields.no_tags::<__V>(&self.unknown_tagged_fields, at) {
                             fields.tags(|writer, own| {
-                                let reserved = support::Overrides::reserved(overrides, &STRUCT);
                                 let mut tags = support::TagWriter::begin(
-                                    writer, cx, &self.unknown_tagged_fields, own, reserved, at,
+                                    writer, cx, &self.unknown_tagged_fields, own, &STRUCT, at,
                                 );
                                 $( $crate::__if_tagged! { [$(.$rule)*] {
                                     // A field with an override has its default here, so at most one of these writes it.
@@ -212,7 +208,12 @@ macro_rules! structure {
             }
         };
     };
-    ($($other:tt)*) => { $crate::__late_structure! { $($other)* } };
+    ($($other:tt)*) => {
+        compile_error!(
+            "expected `pub struct Name<'a> { pub field: Type = since(0), .. }`, with no attributes but \
+             documentation"
+        );
+    };
 }
 
 /// Defines a message: the body of a request or response, a header, or data in records or inside
@@ -229,8 +230,8 @@ macro_rules! structure {
 /// - `current = LO..=HI` or `current = none`: the versions that Kafka 4.4 accepts, if not all.
 /// - `unstable = LO..=HI`: the versions that Kafka calls unstable.
 /// - `header = LO..=HI => V`: versions with a non-standard header, and the version of that header.
-///
-/// To extend a message that programs already use, add [`#[latest]` and `late` fields](crate::api#later-versions-and-late-fields).
+/// - `max_negotiated = V`: the [newest version](crate::schema::MessageSchema::max_negotiated) of a request that
+///   connections and gateways choose by themselves. Defaults to the last version.
 ///
 /// ```
 /// use kafka_codec::define::since;
@@ -298,26 +299,37 @@ macro_rules! structure {
 /// # let _ = <Way<'_> as kafka_codec::Message<'_>>::SCHEMA;
 /// # }
 /// ```
+///
+/// `max_negotiated` must be one of the versions:
+///
+/// ```compile_fail,E0080
+/// kafka_codec::message! {
+///     /// Asks for nothing.
+///     #[api(10_002, Request, versions = 0..=1, max_negotiated = 2)]
+///     pub struct PingRequest<'a> {}
+/// }
+/// # fn main() {
+/// # let _ = <PingRequest<'_> as kafka_codec::Message<'_>>::SCHEMA;
+/// # }
+/// ```
 #[macro_export]
 macro_rules! message {
     (
         $(#[doc = $doc:expr])*
         #[api($key:literal, $role:ident, $($facts:tt)*)]
-        $(#[latest $latest:tt])?
         $(#[listeners $listeners:tt])?
         pub struct $name:ident<$a:lifetime> { $($fields:tt)* }
     ) => {
         $crate::structure! { $(#[doc = $doc])* $(#[listeners $listeners])? pub struct $name<$a> { $($fields)* } }
-        $crate::__body! { $name, $key, $role, [$($latest)?] $($facts)* }
+        $crate::__body! { $name, $key, $role, $($facts)* }
     };
     (
         $(#[doc = $doc:expr])*
         #[message($role:ident, $($facts:tt)*)]
-        $(#[latest $latest:tt])?
         pub struct $name:ident<$a:lifetime> { $($fields:tt)* }
     ) => {
         $crate::structure! { $(#[doc = $doc])* pub struct $name<$a> { $($fields)* } }
-        $crate::__body! { $name, -1, $role, [$($latest)?] $($facts)* }
+        $crate::__body! { $name, -1, $role, $($facts)* }
     };
     ($($other:tt)*) => {
         compile_error!(
@@ -347,64 +359,58 @@ macro_rules! __if_tagged {
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __body {
-    ($name:ident, $key:expr, $role:ident, $latest:tt response = $($response:ident)::+, $($facts:tt)*) => {
-        impl<'a> $crate::Request<'a> for $name<'a> {
-            type Response<'r> = $($response)::+<'r>;
-        }
-        $crate::__body! { $name, $key, $role, $latest $($facts)* }
-    };
-    ($name:ident, $key:expr, $role:ident, [$(($($latest:tt)*))?] $($facts:tt)*) => {
-        impl<'a> $crate::Message<'a> for $name<'a> {
-            const SCHEMA: $crate::schema::MessageSchema = $crate::__schema!($name, $key, $role, $($facts)*);
-            $(const LATEST: $crate::schema::MessageSchema =
-                $crate::define::support::extend(&Self::SCHEMA, $crate::__schema!($name, $key, $role, $($latest)*));)?
-        }
-    };
-}
-
-/// Builds the schema of a message.
-#[doc(hidden)]
-#[macro_export]
-macro_rules! __schema {
-    ($name:ident, $key:expr, $role:ident,
+    ($name:ident, $key:expr, $role:ident, $(response = $($response:ident)::+,)?
         versions = $lo:literal..=$hi:literal
         $(, flexible = $flexible:literal..)? $(, current = $current_lo:literal..=$current_hi:literal)?
         $(, current = $none:ident)? $(, unstable = $unstable_lo:literal..=$unstable_hi:literal)?
         $(, header = $header_lo:literal..=$header_hi:literal => $header:literal)?
-    ) => {{
-        use $crate::define::support;
-        let versions = support::Versions { first: $lo, last: $hi };
-        let body = support::body::<$name<'static>>();
-        let flexible_since = support::first(&[$($flexible)?], u8::MAX);
-        support::check_message(versions, flexible_since, body);
-        support::MessageSchema {
-            api_key: support::ApiKey($key),
-            role: support::Role::$role,
-            versions,
-            flexible_since,
-            current: support::first(
-                &[
-                    $(support::Versions { first: $current_lo, last: $current_hi })?
-                    $(support::$none())?
-                ],
-                versions,
-            ),
-            unstable: support::first(
-                &[$(support::Versions { first: $unstable_lo, last: $unstable_hi })?],
-                support::Versions::NONE,
-            ),
-            header_exception: support::first(
-                &[$((support::Versions { first: $header_lo, last: $header_hi }, $header))?],
-                (support::Versions::NONE, 0),
-            ),
-            body,
+        $(, max_negotiated = $max_negotiated:literal)?
+    ) => {
+        $(impl<'a> $crate::Request<'a> for $name<'a> {
+            type Response<'r> = $($response)::+<'r>;
+        })?
+
+        impl<'a> $crate::Message<'a> for $name<'a> {
+            const SCHEMA: $crate::schema::MessageSchema = {
+                use $crate::define::support;
+                let versions = support::Versions { first: $lo, last: $hi };
+                let body = support::body::<$name<'static>>();
+                let flexible_since = support::first(&[$($flexible)?], u8::MAX);
+                support::check_message(versions, flexible_since, body);
+                let max_negotiated = support::first(&[$($max_negotiated)?], versions.last);
+                assert!(versions.contains(max_negotiated), "`max_negotiated` is not among the versions");
+                support::MessageSchema {
+                    api_key: support::ApiKey($key),
+                    role: support::Role::$role,
+                    versions,
+                    max_negotiated,
+                    flexible_since,
+                    current: support::first(
+                        &[
+                            $(support::Versions { first: $current_lo, last: $current_hi })?
+                            $(support::$none())?
+                        ],
+                        versions,
+                    ),
+                    unstable: support::first(
+                        &[$(support::Versions { first: $unstable_lo, last: $unstable_hi })?],
+                        support::Versions::NONE,
+                    ),
+                    header_exception: support::first(
+                        &[$((support::Versions { first: $header_lo, last: $header_hi }, $header))?],
+                        (support::Versions::NONE, 0),
+                    ),
+                    body,
+                }
+            };
         }
-    }};
+    };
     ($($other:tt)*) => {
         compile_error!(
             "expected `versions = LO..=HI` after the role, with `response = Type` before it, and after it, in \
-             this order, `flexible = LO..`, `current = LO..=HI`, `unstable = LO..=HI`, `header = LO..=HI => V`"
-        )
+             this order, `flexible = LO..`, `current = LO..=HI`, `unstable = LO..=HI`, `header = LO..=HI => V`, \
+             `max_negotiated = V`"
+        );
     };
 }
 

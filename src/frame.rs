@@ -191,7 +191,7 @@ impl<'a, H> Frame<'a, H> {
     }
 }
 
-/// Splits the frame of any Kafka request in a [released version](Message::SCHEMA) into header and body.
+/// Splits the frame of any Kafka request into header and body.
 ///
 /// # Errors
 /// - [`ErrorKind::UnknownApi`] if no request has the API key in the header.

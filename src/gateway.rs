@@ -184,7 +184,7 @@ impl<'b, const N: usize> Gateway<'b, N> {
     /// `find` returns the schemas for an API key. Only the APIs for which it returns `Some` can pass, and only their
     /// schemas are linked. To allow every API, pass `api::find_api`, which needs the feature `registry`. The gateway
     /// finds broker addresses only in the messages that this crate defines, and not in messages that the program
-    /// defines itself.
+    /// defines itself. No version above a request's [`max_negotiated`](crate::schema::MessageSchema::max_negotiated) passes.
     ///
     /// A quarter of `buffer` is for requests, and the rest for responses. A buffer of 1,024 bytes is enough for any
     /// valid host name or topic name. A larger buffer needs fewer reads and writes, and responses can list more brokers

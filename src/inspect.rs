@@ -381,8 +381,8 @@ struct TagAt {
 
 /// Returns the schema of the header before a request or response.
 fn header_of(role: Role) -> &'static MessageSchema {
-    static REQUEST: MessageSchema = header::RequestHeader::LATEST;
-    static RESPONSE: MessageSchema = header::ResponseHeader::LATEST;
+    static REQUEST: MessageSchema = header::RequestHeader::SCHEMA;
+    static RESPONSE: MessageSchema = header::ResponseHeader::SCHEMA;
     if role == Role::Response { &RESPONSE } else { &REQUEST }
 }
 
@@ -399,7 +399,7 @@ static KIP_179: [MessageSchema; 4] = {
 
 /// Returns all messages of Kafka, and then the messages that KIP-179 proposed.
 pub fn messages() -> impl Iterator<Item = &'static MessageSchema> + Clone {
-    api::latest::MESSAGES.iter().chain(&KIP_179)
+    api::MESSAGES.iter().chain(&KIP_179)
 }
 
 /// Returns the messages that `name` refers to: an API key, an API such as `AlterPartition`, or a message such

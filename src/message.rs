@@ -25,7 +25,7 @@ pub use owned::{OwnedMessage, encode_to_vec};
 #[doc(hidden)]
 pub use reading::Reading;
 #[doc(hidden)]
-pub use tags::{TagReader, TagWriter, Whole};
+pub use tags::{TagReader, TagWriter};
 pub use tags::{TaggedField, TaggedFields};
 pub use uuid::ParseUuidError;
 pub(crate) use values::write_bytes;
@@ -63,12 +63,6 @@ pub trait FieldType<'a>: Copy + PartialEq {
     /// This type with the lifetime `'b`.
     #[doc(hidden)]
     type With<'b>: FieldType<'b> + 'b;
-    /// This type, with its late fields as members if it has any.
-    #[doc(hidden)]
-    type All: AllOf<Self>;
-    /// The late fields of a structure.
-    #[doc(hidden)]
-    const __LATE: &'static [FieldId] = &[];
     /// The encoded size in bytes, or 0 if it varies.
     #[doc(hidden)]
     const SIZE: usize = if Self::TYPE.array { 0 } else { Self::TYPE.kind.size() as usize };
@@ -191,20 +185,6 @@ pub trait FieldType<'a>: Copy + PartialEq {
     }
 }
 
-/// The [`All`](FieldType::All) of the type `T`.
-#[doc(hidden)]
-pub trait AllOf<T> {
-    /// Returns the members of `value`, and the defaults of its late fields.
-    fn __of_members(value: T) -> Self;
-}
-
-impl<T> AllOf<T> for T {
-    #[inline(always)]
-    fn __of_members(value: T) -> T {
-        value
-    }
-}
-
 /// The id of a field that a definition declares with the type `T`.
 ///
 /// Events contain single values. So for an array, this is a [`Field`] with the type of the elements, and for
@@ -215,12 +195,8 @@ pub type FieldOf<'a, T> = Field<<T as FieldType<'a>>::Leaf>;
 /// messages that it defines, such as those in [`api`](crate::api).
 #[doc(alias = "ApiMessage")]
 pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
-    /// The schema of the message, in the versions with which it was released. Connections choose among these.
+    /// The schema of the message.
     const SCHEMA: MessageSchema;
-
-    /// The schema with the [later versions](crate::api#later-versions-and-late-fields) too, which each release may extend.
-    /// Functions that take a version accept all of these.
-    const LATEST: MessageSchema = Self::SCHEMA;
 
     /// Decodes a message of this version, without its header.
     ///
@@ -243,7 +219,7 @@ pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
     /// # Errors
     /// The errors of [`decode`](Self::decode).
     fn decode_with_mode(mode: Mode, version: i16, body: &'a [u8]) -> Result<Self> {
-        let cx = Context::of_message(&Self::LATEST, mode, version)?;
+        let cx = Context::of_message(&Self::SCHEMA, mode, version)?;
         decode::<AllVersions, Self>(cx, body)
     }
 
@@ -253,7 +229,7 @@ pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
     /// # Errors
     /// The errors of [`decode`](Self::decode).
     fn decode_prefix(mode: Mode, version: i16, body: &'a [u8]) -> Result<(Self, &'a [u8])> {
-        let cx = Context::of_message(&Self::LATEST, mode, version)?;
+        let cx = Context::of_message(&Self::SCHEMA, mode, version)?;
         decode_prefix::<AllVersions, Self>(cx, body)
     }
 
@@ -265,7 +241,7 @@ pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
     /// - Another kind, such as [`ErrorKind::NotInVersion`], if this version cannot hold the value of a field.
     ///   The error contains the field.
     fn encode(&self, version: i16, buffer: &mut [u8]) -> Result<usize> {
-        let cx = Context::of_message(&Self::LATEST, Mode::Strict, version)?;
+        let cx = Context::of_message(&Self::SCHEMA, Mode::Strict, version)?;
         let room = WriteStatus::of(buffer);
         let mut writer = Writer::new(buffer, &room);
         self.write::<AllVersions>(&mut writer, cx, FieldId::NONE);
@@ -304,10 +280,6 @@ pub trait Request<'a>: Message<'a> {
     /// [`decode_request_with`](crate::frame::decode_request_with).
     const API: ApiSchema =
         ApiSchema::new(&Self::SCHEMA, &<Self::Response<'static> as Message<'static>>::SCHEMA);
-
-    /// The [latest](Message::LATEST) schemas of the request and of its response.
-    const LATEST_API: ApiSchema =
-        ApiSchema::new(&Self::LATEST, &<Self::Response<'static> as Message<'static>>::LATEST);
 }
 
 /// A value that can be encoded as a whole message, in a version that is chosen at run time.

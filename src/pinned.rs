@@ -116,7 +116,7 @@ impl<M: Message<'static>, const FIRST: u8, const LAST: u8> Pinned<M, FIRST, LAST
     /// The versions from `FIRST` to `LAST`.
     pub const VERSIONS: Versions = {
         assert!(FIRST <= LAST, "the range of versions is empty");
-        let all = M::LATEST.versions;
+        let all = M::SCHEMA.versions;
         assert!(all.contains(FIRST) && all.contains(LAST), "the message lacks this version");
         Versions { first: FIRST, last: LAST }
     };
@@ -212,7 +212,7 @@ impl<M: Message<'static>, const FIRST: u8, const LAST: u8> Pinned<M, FIRST, LAST
 
     #[inline(always)]
     pub(crate) fn context(self, mode: Mode) -> Context {
-        Self::narrow(Context::new(self.version, M::LATEST.is_flexible(self.version()), mode))
+        Self::narrow(Context::new(self.version, M::SCHEMA.is_flexible(self.version()), mode))
     }
 }
 
@@ -220,8 +220,8 @@ impl<M: Message<'static>, const FIRST: u8, const LAST: u8> VersionSet for Pinned
     const IS_PINNED: bool = true;
     const VERSIONS: Versions = Versions { first: FIRST, last: LAST };
     const FLEXIBLE: Option<bool> = {
-        let first = M::LATEST.is_flexible(FIRST as i16);
-        if first == M::LATEST.is_flexible(LAST as i16) { Some(first) } else { None }
+        let first = M::SCHEMA.is_flexible(FIRST as i16);
+        if first == M::SCHEMA.is_flexible(LAST as i16) { Some(first) } else { None }
     };
 }
 

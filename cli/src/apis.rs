@@ -46,7 +46,7 @@ fn beside(theirs: &[(ApiKey, Versions)], is_json: bool) -> String {
     for key in keys {
         let theirs = theirs.iter().find(|(other, _)| *other == key);
         let theirs = theirs.map_or(Versions::NONE, |(_, versions)| *versions).to_string();
-        let ours = api::latest::find(key, Role::Request);
+        let ours = api::find(key, Role::Request);
         let name = ours.map_or("unknown", |message| inspect::api_name(message));
         let ours = ours.map_or(Versions::NONE, |message| message.versions).to_string();
         // Writing to a string does not fail.
@@ -67,8 +67,8 @@ fn text(is_json: bool, width: Option<usize>) -> String {
 
 /// Returns all APIs, by their keys.
 pub(crate) fn all() -> impl Iterator<Item = ApiSchema> {
-    let requests = api::latest::MESSAGES.iter().filter(|message| message.role == Role::Request);
-    requests.filter_map(|request| api::latest::find_api(request.api_key))
+    let requests = api::MESSAGES.iter().filter(|message| message.role == Role::Request);
+    requests.filter_map(|request| api::find_api(request.api_key))
 }
 
 /// The titles of the columns, and `true` for those with numbers.

@@ -190,7 +190,7 @@ impl Broker {
         }
     }
 
-    /// Returns the newest stable version of a request that the broker supports too.
+    /// Returns the newest stable version of a request that the broker supports too, up to its `max_negotiated`.
     pub(crate) fn version(&self, message: &MessageSchema) -> Result<i16> {
         let version = self.kafka.session().session().version(message);
         version.map_err(|error| anyhow!("{}: {}", message.name(), error.kind))

@@ -47,8 +47,8 @@ pub(crate) struct Args {
 /// If no broker serves the message, the JSON does not fit the request, or the broker does not answer.
 pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     let request = names::find(&args.api, Role::Request)?;
-    let response = api::latest::find(request.api_key, Role::Response)
-        .filter(|_| request.role == Role::Request);
+    let response =
+        api::find(request.api_key, Role::Response).filter(|_| request.role == Role::Request);
     let response = response.with_context(|| why_unserved(request))?;
     let body = match args.body.as_deref() {
         Some("-") => Some(input::json(Source::open(None)?)?),

@@ -100,7 +100,7 @@ pub fn type_name(of: &StructSchema, row: &FieldSchema) -> String {
     if row.is_array() { format!("[]{name}") } else { name.to_owned() }
 }
 
-/// Returns the field with this name in JSON, and its index. Of a field and its late replacement, prefers the one in `version`.
+/// Returns the field with this name in JSON, and its index. Of a field and its replacement, prefers the one in `version`.
 pub fn field_by_json_name(
     of: &'static StructSchema,
     name: &str,
@@ -146,21 +146,20 @@ mod tests {
 
     #[test]
     #[allow(unreachable_pub, reason = "the macro defines a public struct")]
-    fn a_late_replacement_has_the_name_of_its_member() {
+    fn a_replacement_has_the_name_of_the_old_field() {
         use kafka_codec::Message;
         use kafka_codec::define::{since, versions};
 
         kafka_codec::message! {
-            #[message(Data, versions = 0..=0)]
-            #[latest(versions = 0..=1)]
+            #[message(Data, versions = 0..=1)]
             pub struct Broker<'a> {
                 pub rack: &'a str = versions(0, 0),
-                late rack_v1: Option<&'a str> = since(1).nullable_since(1),
+                pub rack_v1: Option<&'a str> = since(1).nullable_since(1),
                 pub ip: i32 = since(0),
-                late ip_v6: &'a [u8] = since(1),
+                pub ip_v6: &'a [u8] = since(1),
             }
         }
-        let of = Broker::LATEST.body;
+        let of = Broker::SCHEMA.body;
         assert_eq!([0, 1, 2, 3].map(|index| json_name(of, index)), ["rack", "rack", "ip", "ipV6"]);
         let index = |version| field_by_json_name(of, "rack", version).map(|(index, _)| index);
         assert_eq!([0, 1].map(index), [Some(0), Some(1)]);

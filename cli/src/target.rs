@@ -80,7 +80,7 @@ fn request(framing: Framing, bytes: &[u8]) -> Result<Framed<'_>> {
     let base = if framing == Framing::Size { 4 } else { 0 };
     let ids = RequestIds::of(bytes.get(base..).unwrap_or(&[]));
     let ids = ids.map_err(|error| anyhow!("RequestHeader, {}", error.at(base as u32)))?;
-    let message = api::latest::find(ids.api_key, Role::Request).with_context(|| {
+    let message = api::find(ids.api_key, Role::Request).with_context(|| {
         let key = ids.api_key;
         format!("RequestHeader, byte 0x{base:04x}, field requestApiKey: {key} is not known")
     })?;
@@ -136,7 +136,7 @@ pub fn responses(bytes: &[u8]) -> Vec<(&'static str, i16)> {
         let subject = Subject::new(message, version, framing, bytes);
         subject.is_ok_and(|subject| subject.version() == version && subject.check().is_ok())
     };
-    let responses = api::latest::MESSAGES.iter().filter(|message| message.role == Role::Response);
+    let responses = api::MESSAGES.iter().filter(|message| message.role == Role::Response);
     let found = responses.filter_map(|message| {
         let versions = message.versions.iter().filter(|version| {
             is_valid(message, *version, Framing::Header)

@@ -18,7 +18,7 @@ fuzz_target!(|input: &[u8]| {
 type Seen = (Vec<(String, Vec<u8>)>, Option<Error>);
 
 fn watch(client: &[u8], broker: &[u8], size: usize) -> [Seen; 2] {
-    let mut exchange = Exchange::<4>::new(api::latest::find_api, 1_000);
+    let mut exchange = Exchange::<4>::new(api::find_api, 1_000);
     let requests = in_pieces(client, size, |input, bodies| {
         if let Some((_, body)) = bodies.last_mut() {
             body.extend(exchange.request_body(input));

@@ -29,7 +29,7 @@ fuzz_target!(|input: &[u8]| {
     };
     // Small buffers make short frames stream.
     let mut buffer = vec![0; 48 + usize::from(settings >> 1) * 8];
-    let mut gateway = Gateway::<2>::new(api::latest::find_api, HOST, &mut buffer);
+    let mut gateway = Gateway::<2>::new(api::find_api, HOST, &mut buffer);
     if is_filtered {
         gateway = gateway.only_topics(&record).allow_topic_maintenance();
     }

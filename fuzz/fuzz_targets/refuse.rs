@@ -2,7 +2,7 @@
 //! size that the error for a smaller one names. The request must be the same if it arrives in pieces.
 #![no_main]
 
-use kafka_codec::api::latest::find_api;
+use kafka_codec::api::find_api;
 use kafka_codec::frame::{self, RequestDecoder, RequestHeader};
 use kafka_codec::schema::Role;
 use kafka_codec::{Decoder, ErrorCode, Message};

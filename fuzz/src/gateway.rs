@@ -21,10 +21,10 @@ impl View {
         // From version 10 on, a request can have ids in place of names.
         let lists_all = names_no_topic && request.api_version < 10;
         assert_eq!(response[..4], request.correlation_id.to_be_bytes());
-        let schema = api::latest::find_api(request.api_key).unwrap().response;
+        let schema = api::find_api(request.api_key).unwrap().response;
         let version = answered_version(request.api_key, request.api_version, &response[4..]);
         let mut header = Decoder::new(
-            &ResponseHeader::LATEST,
+            &ResponseHeader::SCHEMA,
             schema.header_version(version).unwrap(),
             response.len(),
         )

@@ -109,7 +109,7 @@ impl<'i> Adversary<'i> {
             self.rng = Rng::with_seed(self.rng.u64(..) ^ u64::from(*byte));
         }
         let RequestIds { api_key, api_version, .. } = RequestIds::of(request).expect("a request");
-        let schema = api::latest::find_api(api_key).expect("a known API").response;
+        let schema = api::find_api(api_key).expect("a known API").response;
         let parts = frame::decode_response(schema, api_version, response).expect("a response");
         let (header, mut body) = (&response[..parts.body_offset as usize], parts.body.to_vec());
         if self.accepts_any_login

@@ -75,13 +75,13 @@ macro_rules! record_types { ($($id:literal => $variant:ident($message:ident),)*)
     }
 
     /// The type and the schema of every metadata record, in the order of the types.
-    pub static RECORD_TYPES: &[(u8, MessageSchema)] = &[$(($id, $message::LATEST)),*];
+    pub static RECORD_TYPES: &[(u8, MessageSchema)] = &[$(($id, $message::SCHEMA)),*];
 
     impl<'a> MetadataRecord<'a> {
         #[inline]
         fn decode_body(record_type: u32, version: u32, body: &'a [u8]) -> Result<Self> {
             match record_type {
-                $($id if version <= u32::from($message::LATEST.versions.last) => {
+                $($id if version <= u32::from($message::SCHEMA.versions.last) => {
                     $message::decode(version as i16, body).map(Self::$variant)
                 })*
                 _ => Ok(Self::Unknown { record_type, version, body }),

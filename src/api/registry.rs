@@ -5,28 +5,16 @@ use crate::schema::{ApiKey, ApiSchema, MessageSchema, Role};
 
 macro_rules! table { ($($key:literal, $role:ident, $body:path;)*) => {
     /// Every message: requests and responses by API key, then headers, then data messages.
-    ///
-    /// Each has the versions with which it was released. [`latest`](super::latest) has the later ones too.
     pub static MESSAGES: &[MessageSchema] = &[$(<$body as Message<'static>>::SCHEMA),*];
 } }
 crate::for_each_message!(table);
 
 /// Returns the request or response with this API key, or `None` if there is none.
 pub fn find(api_key: ApiKey, role: Role) -> Option<&'static MessageSchema> {
-    find_in(MESSAGES, api_key, role)
-}
-
-/// Returns the request or response with this API key in a table of all messages.
-#[inline(always)]
-pub(super) fn find_in(
-    table: &[MessageSchema],
-    api_key: ApiKey,
-    role: Role,
-) -> Option<&MessageSchema> {
     let (key, is_response) =
         (usize::try_from(api_key.0).ok()?, usize::from(role == Role::Response));
     // Each key has two entries, and no key is missing.
-    let message = table.get(key * 2 + is_response)?;
+    let message = MESSAGES.get(key * 2 + is_response)?;
     (message.api_key == api_key && message.role == role).then_some(message)
 }
 

@@ -13,7 +13,6 @@ use crate::schema::{FieldId, FieldSchema, Kind, StructSchema};
 use crate::stream::{Encoder, Value};
 use crate::wire::{Extent, MAX_TAGS};
 use core::fmt::Debug;
-use core::ops::Bound::Unbounded;
 use core::ops::RangeBounds;
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -56,7 +55,6 @@ use std::vec::Vec;
 /// Each value can be encoded in its version, and decoding it again gives an equal value. Empty containers, full
 /// containers and nulls are all frequent. If a test fails, proptest looks for a smaller value with which it fails too.
 ///
-/// - A range without an end has only the [released versions](Message::SCHEMA), as `MAX_LEN` does.
 /// - Fields that the version lacks have their defaults.
 /// - No value is [truncated](crate::capture::TruncatedVec::is_truncated), and no `f64` is NaN.
 /// - Records are one valid batch. They are always empty if their container is too small for a batch with one record.
@@ -69,10 +67,7 @@ pub fn captures<C>(versions: impl RangeBounds<i16>) -> impl Strategy<Value = (i1
 where
     C: Capture<Of: Message<'static>> + Debug,
 {
-    let message = match versions.end_bound() {
-        Unbounded => const { &C::Of::SCHEMA },
-        _ => const { &C::Of::LATEST },
-    };
+    let message = const { &C::Of::SCHEMA };
     let contents: Vec<_> = (message.versions.iter())
         .filter(|version| versions.contains(version))
         .map(|version| {

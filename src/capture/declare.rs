@@ -114,7 +114,6 @@ macro_rules! capture {
             use $crate::capture::macro_support::{self as __support, Keeping as _};
 
             type __Of = $($of)::+<'static>;
-            type __All = <__Of as $crate::define::FieldType<'static>>::All;
             const __DEFAULT: __Of = <__Of as $crate::define::FieldType<'static>>::DEFAULT;
             /// A set of the fields that are kept, with one bit for each field.
             const __WANTED: u64 = 0 $( | __support::bit($crate::__captured!(__Of, $field).index()) )*;
@@ -124,12 +123,12 @@ macro_rules! capture {
             #[allow(unused_variables, unused_mut, reason = "not every declaration has fields")]
             impl $crate::capture::CaptureField<__Of> for $name {
                 fn absent(default: __Of) -> Self {
-                    let __All { $( $field, )* .. } = __support::all(default);
+                    let __Of { $( $field, )* .. } = default;
                     Self { $( $field: $field.__absent::<$ty>(), )* }
                 }
 
                 fn __reset(&mut self, default: __Of) {
-                    let __All { $( $field, )* .. } = __support::all(default);
+                    let __Of { $( $field, )* .. } = default;
                     $( $field.__reset_kept::<$ty>(&mut self.$field); )*
                 }
 
@@ -141,7 +140,7 @@ macro_rules! capture {
                     if cursor.begins_again(level) {
                         self.__reset(__DEFAULT);
                     }
-                    let __All { $( $field, )* .. } = __support::all(__DEFAULT);
+                    let __Of { $( $field, )* .. } = __DEFAULT;
                     let mut index = cursor.field(level, __WANTED);
                     loop {
                         let is_whole = $(
@@ -159,7 +158,7 @@ macro_rules! capture {
                 }
 
                 fn is_absent(&self, default: __Of) -> bool {
-                    let __All { $( $field, )* .. } = __support::all(default);
+                    let __Of { $( $field, )* .. } = default;
                     true $( && $field.__is_absent::<$ty>(&self.$field) )*
                 }
 
@@ -186,17 +185,15 @@ macro_rules! capture {
                     &self,
                     encoder: &mut $crate::Encoder<'_>,
                 ) -> $crate::Result<()> {
-                    let __All { $( $field, )* .. } = __support::all(__DEFAULT);
+                    let __Of { $( $field, )* .. } = __DEFAULT;
                     let of = __support::structure::<__Of>();
                     // Fields are written in the order of the message, not of the declaration.
                     let mut left = __WANTED;
                     while let Some(index) = __support::take_next(&mut left, of) {
                         $(
                             if index == const { $crate::__captured!(__Of, $field).index() } {
-                                const __ID: $crate::schema::FieldId = $crate::__captured!(__Of, $field);
-                                $field.__put::<$ty, { __support::is_late::<__Of>(__ID) }>(
-                                    &self.$field, encoder, of, __ID,
-                                )?;
+                                let id = $crate::__captured!(__Of, $field);
+                                $field.__put::<$ty>(&self.$field, encoder, of, id)?;
                             } else
                         )* {}
                     }

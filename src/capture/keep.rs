@@ -4,7 +4,7 @@ use super::cursor::bit_of;
 use super::{Capture, CaptureField, Cursor};
 use crate::define::support::body;
 use crate::error::{Error, ErrorKind, Result};
-use crate::message::{AllOf, FieldType};
+use crate::message::FieldType;
 use crate::schema::{FieldId, StructSchema};
 use crate::stream::Encoder;
 use crate::wire::{Context, Writer};
@@ -44,19 +44,6 @@ pub fn write<C: Capture<Of: FieldType<'static>>>(kept: &C, writer: &mut Writer<'
         kept.put_fields(&mut encoder)?;
         encoder.finish()
     });
-}
-
-/// Returns the defaults of a structure, including those of its late fields.
-#[doc(hidden)]
-#[inline(always)]
-pub fn all<T: FieldType<'static>>(default: T) -> T::All {
-    T::All::__of_members(default)
-}
-
-/// Returns `true` for a late field of the structure `T`.
-#[doc(hidden)]
-pub const fn is_late<T: FieldType<'static>>(field: FieldId) -> bool {
-    field.is_among(T::__LATE)
 }
 
 /// Fails if only `kept` of `total` bytes or elements are left of a value that has to be complete.
@@ -112,7 +99,7 @@ pub trait Keeping: Sized {
     /// - [`ErrorKind::NotInVersion`] if the version lacks the field, unless the field is ignorable or has its
     ///   default.
     /// - The errors of the encoder.
-    fn __put<C: CaptureField<Self>, const IS_LATE: bool>(
+    fn __put<C: CaptureField<Self>>(
         self,
         kept: &C,
         encoder: &mut Encoder<'_>,
@@ -121,8 +108,7 @@ pub trait Keeping: Sized {
     ) -> Result<()> {
         match of.fields().get(usize::from(field.index())) {
             Some(row) if !row.versions().contains(encoder.version()) => {
-                let may_drop = row.is_ignorable() && !(IS_LATE && encoder.keeps_late());
-                if may_drop || kept.is_absent(self) {
+                if row.is_ignorable() || kept.is_absent(self) {
                     return Ok(());
                 }
                 let offset = encoder.position() as u32;

@@ -184,7 +184,7 @@ impl Frame<'_, RequestHeader<'_>> {
         }
         let cx = Context::of_message(message, Mode::Strict, self.version)?;
         let header_version = message.header_version(self.version).unwrap_or(-1);
-        let header_cx = Context::of_message(&ResponseHeader::LATEST, Mode::Strict, header_version)?;
+        let header_cx = Context::of_message(&ResponseHeader::SCHEMA, Mode::Strict, header_version)?;
         let (len, count) = write_frame(buffer, &mut places, |writer| {
             writer.fixed([0; SIZE.end]);
             self.response_header().write::<AllVersions>(writer, header_cx, FieldId::NONE);

@@ -45,12 +45,12 @@ impl Frame<'_, RequestHeader<'_>> {
     ///   contains a sufficient size.
     #[doc(alias = "getErrorResponse")]
     pub fn refuse<'b>(&self, error: ErrorCode, buffer: &'b mut [u8]) -> Result<&'b [u8]> {
-        let MessageSchema { api_key, versions, .. } = *self.schema;
+        let MessageSchema { api_key, versions, max_negotiated, .. } = *self.schema;
         if api_key == ApiKey::API_VERSIONS && error == ErrorCode::UnsupportedVersion {
             // After this error, clients read the response in version 0.
             let RequestHeader { correlation_id, .. } = self.header;
             let ids = RequestIds { api_key, api_version: self.version, correlation_id };
-            let versions = i16::from(versions.first)..=versions.last.into();
+            let versions = i16::from(versions.first)..=max_negotiated.into();
             return ids.refuse_version(&[ApiVersion::new(api_key, versions)], buffer);
         }
         let decoder = Decoder::new(self.schema, self.version, self.body.len())?;

@@ -141,7 +141,7 @@ impl RequestDecoder {
         let version = ids.header_version(api)?;
         if let Header::Unread = self.header {
             let len = self.ids.len() + self.frame.left() as usize;
-            self.header = Header::Reading(Decoder::new(&RequestHeader::LATEST, version, len)?);
+            self.header = Header::Reading(Decoder::new(&RequestHeader::SCHEMA, version, len)?);
             let ids = self.ids.clone();
             self.push(&mut &ids[..])?;
         }

@@ -162,8 +162,7 @@ mod tests {
     #[test]
     fn no_address_is_missing() {
         let mut found = Vec::new();
-        for message in api::latest::MESSAGES.iter().filter(|message| message.role == Role::Response)
-        {
+        for message in api::MESSAGES.iter().filter(|message| message.role == Role::Response) {
             let before = found.len();
             collect(message.body, &mut found);
             if OTHERS.contains(&message.api_key) {

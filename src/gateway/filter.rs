@@ -167,7 +167,7 @@ fn is_placeholder(name: &str) -> bool {
 
 const fn up_to<M: Message<'static>>(newest: i16) -> (StructId, i16) {
     assert!(
-        tags::are_reviewed(&M::LATEST, newest),
+        tags::are_reviewed(&M::SCHEMA, newest),
         "a new tag would pass the filter: review it for `TAGS` in filter/tags.rs"
     );
     (M::SCHEMA.body.id(), newest)

@@ -40,7 +40,8 @@ impl Policy<'_> {
         } else {
             i16::MAX
         };
-        let newest = checked.min(api.request.versions.last.into());
+        // A newer version could replace a field that the program's `inspect` checks.
+        let newest = checked.min(api.request.max_negotiated.into());
         (newest >= 0).then_some((api, newest))
     }
 

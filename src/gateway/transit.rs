@@ -38,12 +38,12 @@ impl Transit {
     ) -> Result<(), StopReason> {
         let (header, id, id_end) = match schema.role {
             Role::Request => (
-                const { &RequestHeader::LATEST },
+                const { &RequestHeader::SCHEMA },
                 RequestHeader::correlation_id,
                 CORRELATION_ID.end,
             ),
             _ => (
-                const { &ResponseHeader::LATEST },
+                const { &ResponseHeader::SCHEMA },
                 ResponseHeader::correlation_id,
                 size_of::<i32>(),
             ),

@@ -29,7 +29,7 @@ impl FieldName {
         Camel(self.snake())
     }
 
-    /// Returns Kafka's name in snake_case. If a late field `rack_v14` replaces `rack` in version 14, Kafka has only one field.
+    /// Returns Kafka's name in snake_case. If `port_v14` replaces `port` in version 14, Kafka has only one field.
     fn snake(self) -> &'static str {
         let name = self.of.field_name(self.index).unwrap_or("");
         let replaced = || {

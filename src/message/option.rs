@@ -12,7 +12,6 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Option<T> {
     const SIZE: usize = 0;
     type Leaf = T::Leaf;
     type With<'b> = Option<T::With<'b>>;
-    type All = Self;
 
     #[inline(always)]
     fn read<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self {

@@ -33,7 +33,7 @@ impl<M: Message<'static>> OwnedMessage<M> {
     /// # Errors
     /// The errors of [`Message::decode`].
     pub fn new(version: i16, bytes: Vec<u8>) -> Result<Self> {
-        let cx = Context::of_message(&M::LATEST, Mode::default(), version)?;
+        let cx = Context::of_message(&M::SCHEMA, Mode::default(), version)?;
         super::decode::<AllVersions, M::With<'_>>(cx, &bytes)?;
         Ok(Self { bytes, cx, message: PhantomData })
     }

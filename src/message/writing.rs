@@ -278,18 +278,6 @@ pub trait Overrides<V> {
         _: &'static StructSchema,
     ) {
     }
-
-    /// Returns `true` if the field at `index` has a replacement other than its default.
-    #[inline(always)]
-    fn is_set(&self, _index: u8, _: &FieldSchema) -> bool {
-        false
-    }
-
-    /// Returns the part of the structure `of` whose tags no unknown field may have.
-    #[inline(always)]
-    fn reserved(&self, of: &'static StructSchema) -> &'static StructSchema {
-        of
-    }
 }
 
 impl<V> Overrides<V> for () {

@@ -63,7 +63,7 @@ impl<'a> ControlRecord<'a> {
         const VERSION_LEN: u32 = size_of::<i16>() as u32;
         let body = self.value.get(VERSION_LEN as usize..).unwrap_or(&[]);
         // Like Java, reads later versions as the newest known version.
-        let version = self.value_version.min(i16::from(EndTxnMarker::LATEST.versions.last));
+        let version = self.value_version.min(i16::from(EndTxnMarker::SCHEMA.versions.last));
         match EndTxnMarker::decode_prefix(Default::default(), version, body) {
             Ok((marker, _)) => Ok(marker),
             Err(error) => Err(error.at(VERSION_LEN)),

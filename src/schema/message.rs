@@ -27,6 +27,10 @@ pub struct MessageSchema {
     /// The versions that this crate supports: all versions of the message in Kafka 3.9 and in Kafka
     /// 4.4.
     pub versions: Versions,
+    /// The newest version of a request that connections and gateways choose by themselves. It stays the same when this
+    /// crate [adds a version](crate::api#new-fields-and-versions), which could replace a field that a program reads.
+    /// Defaults to the last of `versions`, and has no effect on other messages than requests.
+    pub max_negotiated: u8,
     /// The first version with compact lengths and tagged fields, or 255 if there is none.
     pub flexible_since: u8,
     /// The versions that Kafka 4.4 accepts.
@@ -118,11 +122,21 @@ impl MessageSchema {
 
     /// Returns the newest stable version, or the oldest version if no version is stable.
     pub const fn latest_stable(&self) -> i16 {
-        let mut version = self.versions.last;
+        self.stable_up_to(self.versions.last) as i16
+    }
+
+    /// Returns the versions of a request among which a connection chooses. They end at the newest stable one that
+    /// `max_negotiated` allows.
+    pub(crate) const fn negotiated(&self) -> Versions {
+        Versions { first: self.versions.first, last: self.stable_up_to(self.max_negotiated) }
+    }
+
+    /// Returns the newest stable version that is at most `version`, or the oldest version if there is none.
+    const fn stable_up_to(&self, mut version: u8) -> u8 {
         while version > self.versions.first && self.unstable.contains(version) {
             version -= 1;
         }
-        version as i16
+        version
     }
 
     /// Returns the name of the message, such as `MetadataResponse`.

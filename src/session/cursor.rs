@@ -26,7 +26,7 @@ pub(super) struct Cursor {
 
 impl Cursor {
     pub(super) fn new<R: Message<'static>>(sent: Sent<R>) -> Self {
-        let (message, throttle) = const { (&R::LATEST, throttle_field(R::SCHEMA.api_key)) };
+        let (message, throttle) = const { (&R::SCHEMA, throttle_field(R::SCHEMA.api_key)) };
         let awaited = Awaited { message, correlation_id: sent.correlation_id };
         Self { awaited, throttle, body: None, unread: 0, kind: None, chunk_len: 0 }
     }

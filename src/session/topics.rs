@@ -113,9 +113,7 @@ mod tests {
     #[test]
     fn every_name_that_an_id_has_replaced_is_listed() {
         let mut count = 0;
-        for request in
-            crate::api::latest::MESSAGES.iter().filter(|message| message.role == Role::Request)
-        {
+        for request in crate::api::MESSAGES.iter().filter(|message| message.role == Role::Request) {
             let mut found = Vec::new();
             find(request.body, &mut found);
             for (name, id, first) in found {

@@ -60,7 +60,7 @@ impl<const N: usize> BufferedSession<'_, N> {
         pinned: Pinned<M, FIRST, LAST>,
         request: impl Source<M::With<'a>, WithGaps<Pinned<M, FIRST, LAST>>>,
     ) -> Result<Submitted<'_>> {
-        let (message, mut places) = (const { &M::LATEST }, [Place::default()]);
+        let (message, mut places) = (const { &M::SCHEMA }, [Place::default()]);
         let header = self.header(message, pinned.version())?;
         let written =
             pinned.write_request_with_gaps(&header, request, self.unsent.space(), &mut places);

@@ -406,11 +406,6 @@ impl<'b> Encoder<'b> {
         self.cx.version()
     }
 
-    /// Returns `true` if no late field counts as ignorable.
-    pub(crate) const fn keeps_late(&self) -> bool {
-        self.cx.keeps_late()
-    }
-
     /// Keeps an error located at the current position, unless the encoder has kept an earlier error.
     #[cold]
     #[inline(never)]

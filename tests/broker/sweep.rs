@@ -23,8 +23,8 @@ fn every_version_of_every_api_is_answered() {
     let kafka = connect(&broker);
     let (mut swept, mut closed, mut unknown, mut broken) = (0, vec![], vec![], vec![]);
     for (key, theirs) in kafka.versions().iter() {
-        let request = api::latest::find(key, Role::Request).expect("keys have no gap");
-        let response = api::latest::find(key, Role::Response).expect("keys have no gap");
+        let request = api::find(key, Role::Request).expect("keys have no gap");
+        let response = api::find(key, Role::Response).expect("keys have no gap");
         let mut answered = vec![];
         for version in theirs.iter() {
             if request.version(version).is_none() {

@@ -44,7 +44,7 @@ fn vectors() -> Vec<(&'static MessageSchema, i16, Vec<u8>)> {
     let vector = |line: &serde_json::Value| {
         let name = line["message"].as_str().expect("a name");
         let version = line["version"].as_i64().expect("a version");
-        let message = api::latest::find_by_name(name).expect("a message");
+        let message = api::find_by_name(name).expect("a message");
         (message, i16::try_from(version).expect("int16"), bytes(line))
     };
     lines("vectors.jsonl").iter().map(vector).collect()
@@ -103,7 +103,7 @@ fn copying_patching_and_capturing_of_any_bytes() {
     for line in lines("verdicts.jsonl") {
         let name = line["message"].as_str().expect("a name");
         let version = line["version"].as_i64().expect("a version") as i16;
-        let message = api::latest::find_by_name(name).expect("a message");
+        let message = api::find_by_name(name).expect("a message");
         let bytes = bytes(&line);
         for (mode, piece) in [(Mode::Strict, 3), (Mode::Lenient, usize::MAX)] {
             let len = bytes.len();
@@ -174,7 +174,7 @@ fn what_the_inspector_prints() {
 
 #[test]
 fn smallest_instances() {
-    for message in api::latest::MESSAGES.iter().filter(|message| message.api_key != ApiKey::NONE) {
+    for message in api::MESSAGES.iter().filter(|message| message.api_key != ApiKey::NONE) {
         for version in message.versions.iter() {
             let (mut out, mut written) = ([0; 1024], 0);
             let count =
@@ -196,7 +196,7 @@ fn frames() {
             let mut input = &sized[..];
             let frame = frame::next(&mut input, 1 << 20).expect("a size").expect("all of it");
             assert!(input.is_empty());
-            let parts = frame::decode_request_with(frame, api::latest::find_api).expect("a header");
+            let parts = frame::decode_request_with(frame, api::find_api).expect("a header");
             assert_eq!(parts.schema.role, Role::Request);
             key = Some(parts.schema.api_key);
         });

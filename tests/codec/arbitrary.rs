@@ -1,7 +1,7 @@
 //! All bodies from `arbitrary` are valid, and together they have every value that a field can have.
 #![cfg(all(feature = "proptest", feature = "registry", feature = "names"))]
 
-use kafka_codec::api::latest::MESSAGES;
+use kafka_codec::api::MESSAGES;
 use kafka_codec::arbitrary::{self, bodies};
 use kafka_codec::record::{Batch, Batches};
 use kafka_codec::schema::FieldId;

@@ -132,7 +132,7 @@ fn bytes_left_over() {
 
 #[test]
 fn version_that_is_not_defined() {
-    for version in [-1, i16::from(MetadataRequest::LATEST.versions.last) + 1, 300] {
+    for version in [-1, i16::from(MetadataRequest::SCHEMA.versions.last) + 1, 300] {
         let got = fault_of_version(version);
         let kind = ErrorKind::UnsupportedVersion { version };
         assert_eq!(got, error(kind, 0, FieldId::NONE));

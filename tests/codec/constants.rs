@@ -186,8 +186,7 @@ fn every_int8_of_requests_and_responses_has_constants_of_its_type() {
         write_txn_markers::WritableTxnMarker::transaction_version.id(),
     ];
 
-    let messages =
-        latest::MESSAGES.iter().filter(|m| matches!(m.role, Role::Request | Role::Response));
+    let messages = MESSAGES.iter().filter(|m| matches!(m.role, Role::Request | Role::Response));
     let mut structures: Vec<&StructSchema> = messages.map(|message| message.body).collect();
     let mut unnamed = vec![];
     while let Some(of) = structures.pop() {

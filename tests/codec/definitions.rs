@@ -1,7 +1,7 @@
 //! Rules for all definitions, and facts of the protocol that they must show.
 #![cfg(all(feature = "names", feature = "registry"))]
 
-use kafka_codec::api::latest::{MESSAGES, find, find_by_name};
+use kafka_codec::api::{MESSAGES, find, find_by_name};
 use kafka_codec::schema::{FieldSchema, MessageSchema, Role, StructSchema};
 use kafka_codec::{ApiKey, Message, Request};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -71,7 +71,7 @@ fn requests_name_their_responses() {
     fn check<Q: Request<'static>>() {
         let (request, response) = (Q::SCHEMA, <Q::Response<'static> as Message<'static>>::SCHEMA);
         assert_eq!((response.api_key, response.role), (request.api_key, Role::Response));
-        for api in [Q::API, Q::LATEST_API] {
+        for api in [Q::API, Q::API] {
             assert_eq!(api.request.versions, api.response.versions, "{}", request.name());
         }
     }

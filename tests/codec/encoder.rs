@@ -25,7 +25,7 @@ fn written<'a, B: Message<'a>>(
     version: i16,
     write: impl Fn(&mut Encoder<'_>) -> Result<()>,
 ) -> Result<Vec<u8>> {
-    let message = B::LATEST;
+    let message = B::SCHEMA;
     let run = |buffer: &mut [u8]| {
         let mut encoder = Encoder::new(&message, version, buffer)?;
         write(&mut encoder)?;

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 const MAX: u32 = 1 << 20;
 
 fn exchange() -> Exchange<4> {
-    Exchange::new(api::latest::find_api, MAX)
+    Exchange::new(api::find_api, MAX)
 }
 
 /// Returns a frame with its size.
@@ -22,7 +22,7 @@ fn framed(bytes: &[u8]) -> Vec<u8> {
 
 /// Returns the bytes of a request as a client sends them.
 fn request<'a, M: Message<'a>>(version: i16, id: i32, message: &M) -> Vec<u8> {
-    let header = RequestHeader::of(&M::LATEST, version, id, Some("me"));
+    let header = RequestHeader::of(&M::SCHEMA, version, id, Some("me"));
     let mut buffer = [0; 200];
     frame::encode_request(&header, message, &mut buffer).unwrap().to_vec()
 }
@@ -79,7 +79,7 @@ fn arrive<T>(
 fn captured_messages_are_found_in_pieces() {
     let (mut requests, mut responses) = (0, 0);
     for (frames, size) in connections().iter().zip([1, 7, 1_000].into_iter().cycle()) {
-        let mut exchange = Exchange::<64>::new(api::latest::find_api, MAX);
+        let mut exchange = Exchange::<64>::new(api::find_api, MAX);
         for frame in frames {
             let bytes = framed(&frame.bytes);
             let (body_len, header_len) = if frame.is_request {

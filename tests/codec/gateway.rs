@@ -28,7 +28,7 @@ use link::{HOST, Outcome};
 const CHUNKS: [usize; 4] = [1, 7, 700, usize::MAX];
 
 fn gateway(buffer: &mut [u8]) -> Gateway<'_> {
-    Gateway::new(api::latest::find_api, HOST, buffer)
+    Gateway::new(api::find_api, HOST, buffer)
 }
 
 fn filtered(buffer: &mut [u8]) -> Gateway<'_> {
@@ -63,13 +63,13 @@ fn with_size(parts: &[&[u8]]) -> Vec<u8> {
 }
 
 fn encode<'a, M: Message<'a>>(version: i16, id: i32, message: &M) -> Vec<u8> {
-    frame_of(&M::LATEST, version, id, &message.encode_to_vec(version).unwrap())
+    frame_of(&M::SCHEMA, version, id, &message.encode_to_vec(version).unwrap())
 }
 
 /// Returns the body of the only response in `stream`.
 fn body_of<'a, M: Message<'a>>(version: i16, stream: &'a [u8]) -> &'a [u8] {
     let [response] = link::frames(stream)[..] else { panic!("not one frame") };
-    frame::decode_response(const { &M::LATEST }, version, response).unwrap().body
+    frame::decode_response(const { &M::SCHEMA }, version, response).unwrap().body
 }
 
 fn produce(version: i16, id: i32, acks: i16, topics: &[&str], len: usize) -> Vec<u8> {

@@ -20,7 +20,6 @@ mod frame;
 mod gateway;
 mod inspect;
 mod io;
-mod late;
 mod layers;
 mod lengths;
 mod logging;

@@ -17,7 +17,6 @@ use kafka_codec::api::fetch::{
 use kafka_codec::api::kip_179::{
     alter_topics::AlterTopicsRequest, replica_status::ReplicaStatusRequest,
 };
-use kafka_codec::api::latest::{MESSAGES, find, find_api};
 use kafka_codec::api::metadata::{
     MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseTopic,
 };
@@ -27,6 +26,7 @@ use kafka_codec::api::write_txn_markers::{
     WritableTxnMarkerTopic, WritableTxnMarkerTopicResult, WriteTxnMarkersRequest,
     WriteTxnMarkersResponse,
 };
+use kafka_codec::api::{MESSAGES, find, find_api};
 use kafka_codec::frame::{self, RequestHeader, ResponseHeader};
 use kafka_codec::inspect::smallest_frame;
 use kafka_codec::schema::{MessageSchema, Role};
@@ -126,7 +126,7 @@ fn parts_are_listed_as_in_the_request() {
 /// Checks that the refusal of `request` has the same bytes as `expected`.
 fn check<'q, 'r>(version: i16, request: &impl Message<'q>, expected: &impl Message<'r>) {
     fn schema<'a, M: Message<'a>>(_: &M) -> &'static MessageSchema {
-        const { &M::LATEST }
+        const { &M::SCHEMA }
     }
     let header = RequestHeader::of(schema(request), version, 7, None);
     let (mut sent, mut refused, mut encoded) = ([0; 200], [0; 200], [0; 200]);

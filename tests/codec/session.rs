@@ -1,10 +1,10 @@
 //! Sessions with a scripted peer: matching, choice of versions, throttling, splits and malformed input.
 #![cfg(all(feature = "names", feature = "registry"))]
 
+use kafka_codec::api::MESSAGES;
 use kafka_codec::api::api_versions::ApiVersionsResponse;
 use kafka_codec::api::heartbeat::HeartbeatRequest;
 use kafka_codec::api::init_producer_id::InitProducerIdRequest;
-use kafka_codec::api::latest::MESSAGES;
 use kafka_codec::api::metadata::MetadataRequest;
 use kafka_codec::api::produce::{
     PartitionProduceResponse, ProduceRequest, ProduceResponse, TopicProduceResponse,

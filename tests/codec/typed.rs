@@ -21,7 +21,7 @@ use kafka_codec::{
 use proptest::prelude::*;
 
 macro_rules! messages { ($($message:ident)*) => {
-    static MESSAGES: &[MessageSchema] = &[$($message::LATEST),*];
+    static MESSAGES: &[MessageSchema] = &[$($message::SCHEMA),*];
 
     /// Decodes a body to a struct, and returns the bytes to which that encodes.
     fn again(mode: Mode, body: &Body) -> Result<Result<Vec<u8>>> {

@@ -62,7 +62,7 @@ part_style() {
     rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
     git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
     ruff check -q --no-cache firmware/qemu tools/conformance/clients/{gateway,server}
-    ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,replay,clients/gateway/trials} tools/released firmware/gateway/tests
+    ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,clients/gateway/trials} tools/released firmware/gateway/tests
     test -z "$(gofmt -l tools/conformance/{tls,other-brokers,clients/franz-go/gateway,clients/gateway})"
     go vet tools/conformance/tls/front.go
     go vet -C tools/conformance/other-brokers/kfake .
@@ -346,7 +346,7 @@ part_c() {
 part_fuzz() {
     build_programs
     "$CARGO_TARGET_DIR/debug/examples/seeds"
-    cargo clippy -q --locked --manifest-path fuzz/Cargo.toml --no-default-features --bin={late,serve,session} -- -D warnings
+    cargo clippy -q --locked --manifest-path fuzz/Cargo.toml --no-default-features --bin={serve,session} -- -D warnings
     fuzz/run
 }
 
@@ -395,12 +395,6 @@ part_oracle() {
     tools/conformance/oracle/write-vectors 4.4.0 "$CARGO_TARGET_DIR/vectors"
     build_programs
     "$CARGO_TARGET_DIR/debug/kafka-codec-verify" "$CARGO_TARGET_DIR"/vectors/*.jsonl
-}
-
-# With the fields since Kafka 4.0 marked as late in a copy, Java's vectors pass, and code for 4.0 compiles.
-part_replay() {
-    # The copy is compiled anew for each run, so it is not optimized.
-    env -u RUSTC_WORKSPACE_WRAPPER tools/conformance/replay/run
 }
 
 # The tests with real brokers of Kafka 3.9 and 4.4, and a fleet of 200 sensors.

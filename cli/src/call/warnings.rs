@@ -124,7 +124,7 @@ fn for_json(advice: &str, of: &'static StructSchema) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use kafka_codec::api::{constants::*, latest::MESSAGES};
+    use kafka_codec::api::{MESSAGES, constants::*};
 
     #[test]
     fn all_advice_can_be_followed_in_json() {

@@ -162,7 +162,7 @@ mod tests {
 
     #[test]
     fn changes_have_their_fields_and_proposals() {
-        let api = api::latest::find_api(ApiKey::FETCH).expect("an API");
+        let api = api::find_api(ApiKey::FETCH).expect("an API");
         let lines = |version| {
             let changes = changes(api.request, api.response, version);
             let line = |changes: &Changes| {

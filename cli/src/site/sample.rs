@@ -68,7 +68,7 @@ mod tests {
 
     #[test]
     fn samples_are_valid() {
-        let messages = kafka_codec::api::latest::MESSAGES.iter();
+        let messages = kafka_codec::api::MESSAGES.iter();
         for message in messages.filter(|m| matches!(m.role, Role::Request | Role::Response)) {
             for version in message.versions.iter() {
                 let bytes = sample(message, version).expect("a sample");

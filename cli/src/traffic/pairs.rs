@@ -47,7 +47,7 @@ pub(super) struct Response<'a> {
 
 impl Pairs {
     pub(super) fn new() -> Self {
-        Self { exchange: Exchange::new(api::latest::find_api, u32::MAX), asked: VecDeque::new() }
+        Self { exchange: Exchange::new(api::find_api, u32::MAX), asked: VecDeque::new() }
     }
 
     /// Splits a request. Returns `None` if the frame is none.

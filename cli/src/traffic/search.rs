@@ -57,7 +57,7 @@ pub(super) fn request(bytes: &[u8], client_id: ClientId<'_>) -> Guess {
     let Some(frame) = candidate(bytes) else { return Guess::No };
     let (content, is_complete) = (frame.content(), frame.missing() == 0);
     let Ok(ids) = RequestIds::of(content) else { return more_if(!is_complete) };
-    let Some(api) = api::latest::find_api(ids.api_key) else { return Guess::No };
+    let Some(api) = api::find_api(ids.api_key) else { return Guess::No };
     let version = ids.api_version;
     let Some(header_version) = api.request.header_version(version) else { return Guess::No };
     match RequestHeader::decode_prefix(Mode::Lenient, header_version, content) {
@@ -132,7 +132,7 @@ pub(super) fn is_evident(frame: Frame<'_>) -> bool {
 /// after its body. Returns `None` if there is a fault.
 fn check_request(frame: &[u8], len: usize) -> Option<(bool, u32)> {
     let ids = RequestIds::of(frame).ok()?;
-    let schema = api::latest::find_api(ids.api_key)?.request;
+    let schema = api::find_api(ids.api_key)?.request;
     let header_version = schema.header_version(ids.api_version)?;
     let (header, body) = RequestHeader::decode_prefix(Mode::Lenient, header_version, frame).ok()?;
     let trailing = decode(schema, ids.api_version, body, len - (frame.len() - body.len()))?;
@@ -147,7 +147,7 @@ pub(super) fn is_response_to(ids: RequestIds, frame: &[u8], len: usize) -> bool 
 }
 
 fn response_body(ids: RequestIds, frame: &[u8]) -> Option<(&'static MessageSchema, i16, &[u8])> {
-    let schema = api::latest::find_api(ids.api_key)?.response;
+    let schema = api::find_api(ids.api_key)?.response;
     let version = frame::answered_version(ids.api_key, ids.api_version, frame.get(4..)?);
     let header_version = schema.header_version(version)?;
     let (_, body) = ResponseHeader::decode_prefix(Mode::Lenient, header_version, frame).ok()?;
@@ -182,8 +182,7 @@ fn decode(schema: &MessageSchema, version: i16, body: &[u8], len: usize) -> Opti
 
 /// Returns `true` if this crate has the API in this version.
 pub(super) fn is_known(ids: RequestIds) -> bool {
-    api::latest::find_api(ids.api_key)
-        .is_some_and(|api| api.request.version(ids.api_version).is_some())
+    api::find_api(ids.api_key).is_some_and(|api| api.request.version(ids.api_version).is_some())
 }
 
 /// Looks for a request with an API or version that this crate does not know, in the first bytes that a client sends.

@@ -100,7 +100,7 @@ impl Reason {
     /// Returns the reason for a message, or `None` if all of it was decoded.
     pub(super) fn of(message: &Message<'_>) -> Option<Self> {
         match message.ids.map(|ids| RequestIds { api_version: message.version, ..ids }) {
-            Some(ids) if api::latest::find_api(ids.api_key).is_none() => Some(Self::UnknownApi),
+            Some(ids) if api::find_api(ids.api_key).is_none() => Some(Self::UnknownApi),
             Some(ids) if !search::is_known(ids) => Some(Self::UnknownVersion),
             _ if message.gist.malformed.is_some() => Some(Self::Malformed),
             _ => (message.missing > 0).then_some(Self::Incomplete),

@@ -17,7 +17,7 @@ pub(super) fn next_version() -> [i16; 2] {
 
 /// Returns the first unknown key, and its first version.
 pub(super) fn next_api() -> [i16; 2] {
-    [(0..).find(|key| api::latest::find_api(ApiKey(*key)).is_none()).unwrap(), 0]
+    [(0..).find(|key| api::find_api(ApiKey(*key)).is_none()).unwrap(), 0]
 }
 
 /// Returns a request with a body of `len` bytes, and its response.
@@ -44,7 +44,7 @@ fn correlation_ids(read: &Read) -> Vec<i32> {
 
 fn is_newer(found: &Found) -> bool {
     let (key, version, _) = found.ids.unwrap();
-    api::latest::find_api(ApiKey(key)).is_none_or(|api| api.request.version(version).is_none())
+    api::find_api(ApiKey(key)).is_none_or(|api| api.request.version(version).is_none())
 }
 
 #[test]

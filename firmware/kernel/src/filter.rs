@@ -10,10 +10,13 @@
 use core::fmt;
 use kafka_codec::api::produce::{ProduceRequest, TopicProduceData};
 use kafka_codec::frame::RequestDecoder;
-use kafka_codec::{ApiKey, Decoder, Error, EventKind, Request, Uuid};
+use kafka_codec::{ApiKey, Decoder, Error, EventKind, Pinned, Request, Uuid};
 
 /// The size of the largest request in bytes: the default of the broker's `socket.request.max.bytes`.
 const MAX_REQUEST: u32 = 100 << 20;
+
+/// The versions of Produce that the filter checks. A newer one could name its topics in another field.
+type Checked = Pinned<ProduceRequest<'static>, 0, 13>;
 
 /// The filter of one connection.
 pub struct Filter<'r> {
@@ -115,7 +118,8 @@ impl<'r> Filter<'r> {
                     let header = self.requests.header(input, ProduceRequest::API)?;
                     let Some(request) = header else { return Ok(()) };
                     let len = self.requests.left() as usize;
-                    let decoder = Decoder::new(request.schema, request.version, len)?;
+                    let version = Checked::new(request.version)?.version();
+                    let decoder = Decoder::new(request.schema, version, len)?;
                     self.state = State::ProduceBody { decoder, unmatched: None };
                 }
                 State::ProduceBody { decoder, unmatched } => {

@@ -65,7 +65,7 @@ impl<'w> Uplink<'w> {
             return None;
         }
         // The size and the correlation id are followed by a count of tagged fields in flexible versions.
-        let start = 8 + usize::from(ProduceResponse::LATEST.is_flexible(version));
+        let start = 8 + usize::from(ProduceResponse::SCHEMA.is_flexible(version));
         let response = ProduceResponse::decode(version, &self.responses[index][start..]).ok()?;
         let mut partitions =
             response.responses.iter().flat_map(|topic| topic.partition_responses.iter());
@@ -107,7 +107,7 @@ impl<'w> Uplink<'w> {
     fn response(&self, request: RequestIds) -> Vec<u8> {
         let choices = &self.world.choices;
         let RequestIds { api_key, api_version: version, correlation_id } = request;
-        let schema = api::latest::find_api(api_key).expect("a known API").response;
+        let schema = api::find_api(api_key).expect("a known API").response;
         let mut body = if choices.fault() {
             choices.body(schema, version)
         } else {

@@ -79,12 +79,12 @@ impl Peer for Client {
 
 /// Returns a request of this API and version, or as a fault a corrupt one or any other.
 fn request(choices: &Choices, key: ApiKey, version: i16, id: i32) -> Vec<u8> {
-    let other = choices.one_of(api::latest::MESSAGES.iter());
+    let other = choices.one_of(api::MESSAGES.iter());
     if other.role == Role::Request && choices.fault() {
         let version = choices.one_of(Vec::from_iter(other.versions.iter()));
         return framed(other, version, id, &choices.body(other, version));
     }
-    let schema = api::latest::find_api(key).expect("a known API").request;
+    let schema = api::find_api(key).expect("a known API").request;
     let mut body = match key {
         ApiKey::PRODUCE => produce(choices, version),
         _ => choices.body(schema, version),

@@ -40,7 +40,7 @@ fuzz_target!(|input: &[u8]| {
 async fn serve_clients(world: &World) {
     let len = if world.choices.fault() { 48..1_024 } else { 2_048..4_096 };
     let mut buffer = vec![0xa5; world.choices.within(len)];
-    let mut gateway = Gateway::<IN_FLIGHT>::new(api::latest::find_api, HOST, &mut buffer);
+    let mut gateway = Gateway::<IN_FLIGHT>::new(api::find_api, HOST, &mut buffer);
     if world.is_filtered {
         gateway = gateway.only_topics(&allows);
     }

@@ -5,15 +5,16 @@
 macro_rules! documented {
     (
         $public:ident, $(#[doc = $doc:expr])* $(#[api $api:tt])? $(#[message $message:tt])?
-        $(#[latest $latest:tt])? $(#[listeners $listeners:tt])?
+        $(#[listeners $listeners:tt])?
         pub struct $name:ident<$a:lifetime> { $($fields:tt)* }
     ) => {
         documented_fields! {
             $public [
                 $(#[doc = $doc])*
                 // Without an empty line before it, the first sentence is part of the summary on the module's page.
-                #[doc = message_text!($(api $api)? $(message $message)? $($latest)?)]
-                $(#[api $api])? $(#[message $message])? $(#[latest $latest])? $(#[listeners $listeners])?
+                $(#[doc = message_text!(api $api)] #[api $api])?
+                $(#[doc = message_text!(message $message)] #[message $message])?
+                $(#[listeners $listeners])?
                 pub struct $name<$a>
             ] [] $($fields)*
         }
@@ -26,13 +27,13 @@ macro_rules! documented_fields {
         $crate::$public! { $($head)* { $($done)* } }
     };
     // A type that is matched as `ty` cannot be taken apart, so its tokens are passed to `zero_text!` first.
-    ($public:ident $head:tt $done:tt $(#[doc = $doc:expr])* $kind:ident $field:ident: $($rest:tt)*) => {
+    ($public:ident $head:tt $done:tt $(#[doc = $doc:expr])* pub $field:ident: $($rest:tt)*) => {
         documented_fields! {
-            @typed $public $head $done [$(#[doc = $doc])*] $kind $field (zero_text!($($rest)*)) $($rest)*
+            @typed $public $head $done [$(#[doc = $doc])*] $field (zero_text!($($rest)*)) $($rest)*
         }
     };
     (
-        @typed $public:ident $head:tt [$($done:tt)*] [$($doc:tt)*] $kind:ident $field:ident ($zero:expr)
+        @typed $public:ident $head:tt [$($done:tt)*] [$($doc:tt)*] $field:ident ($zero:expr)
         $ty:ty = $form:ident $versions:tt $(.$rule:ident $value:tt)*, $($rest:tt)*
     ) => {
         documented_fields! {
@@ -45,33 +46,26 @@ macro_rules! documented_fields {
                     $(rule_text!($rule $value),)*
                     " Defaults to ", default_text!($zero, $($rule $value)*), "."
                 )]
-                $kind $field: $ty = $form $versions $(.$rule $value)*,
+                pub $field: $ty = $form $versions $(.$rule $value)*,
             ] $($rest)*
         }
     };
 }
 
-/// Expands to the sentences about a message with this attribute, which the arguments of `#[latest]` may follow.
+/// Expands to the sentences about a message with this attribute.
 macro_rules! message_text {
-    () => { "" };
-    (api($key:tt, $role:ident, $($facts:tt)*) $($latest:tt)?) => {
-        concat!(" Has the API key ", $key, " and ", facts_text!([$($latest)?] $($facts)*))
+    (api($key:tt, $role:ident, $($facts:tt)*)) => {
+        concat!(" Has the API key ", $key, " and ", facts_text!($($facts)*))
     };
-    (message($role:ident, $($facts:tt)*) $($latest:tt)?) => {
-        concat!(" Has ", facts_text!([$($latest)?] $($facts)*))
+    (message($role:ident, $($facts:tt)*)) => {
+        concat!(" Has ", facts_text!($($facts)*))
     };
 }
 
 /// Expands to the versions of a message, followed by a paragraph about those that are special.
 macro_rules! facts_text {
-    ($latest:tt response = $($response:ident)::+, $($rest:tt)*) => { facts_text!($latest $($rest)*) };
-    ([($($latest:tt)*)] versions = $first:tt..=$last:tt $($outdated:tt)*) => {
-        concat!(
-            facts_text!([] $($latest)*),
-            " It was [released](crate::api#later-versions-and-late-fields) with ", range_text!($first, $last), "."
-        )
-    };
-    ([] versions = $first:tt..=$last:tt $($rest:tt)*) => {
+    (response = $($response:ident)::+, $($rest:tt)*) => { facts_text!($($rest)*) };
+    (versions = $first:tt..=$last:tt $($rest:tt)*) => {
         concat!(range_text!($first, $last), ".\n\n", facts_text!($($rest)*))
     };
     (, flexible = $first:tt.. $($rest:tt)*) => {
@@ -86,7 +80,11 @@ macro_rules! facts_text {
     (, unstable = $first:tt..=$last:tt $($rest:tt)*) => {
         concat!(" Kafka marks ", range_text!($first, $last), " as unstable.", facts_text!($($rest)*))
     };
-    ($(, header = $($exception:tt)*)?) => { "" };
+    (, header = $first:tt..=$last:tt => $header:tt $($rest:tt)*) => { facts_text!($($rest)*) };
+    (, max_negotiated = $last:tt) => {
+        concat!(" `call` and `send` use [no version above](crate::api#new-fields-and-versions) ", $last, ".")
+    };
+    () => { "" };
 }
 
 /// Expands to the versions of a field, such as "version 3 and later".

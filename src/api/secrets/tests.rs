@@ -1,7 +1,7 @@
 //! Makes a maintainer decide for each new field that could hold a secret.
 
 use super::SecretFinder;
-use crate::api::{cluster_metadata::RECORD_TYPES, latest::MESSAGES};
+use crate::api::{MESSAGES, cluster_metadata::RECORD_TYPES};
 use crate::schema::{Kind, StructSchema};
 use std::collections::BTreeSet;
 use std::format;

@@ -14,7 +14,7 @@ const TAGS: &[FieldId] = &[fetch::FetchRequest::cluster_id.id()];
 /// Returns `true` if all tags of a request and of its header are in [`TAGS`], up to the version `newest`.
 pub(super) const fn are_reviewed(request: &MessageSchema, newest: i16) -> bool {
     let Some(header) = request.header_version(newest) else { return false };
-    are_listed(request.body, newest) && are_listed(RequestHeader::LATEST.body, header)
+    are_listed(request.body, newest) && are_listed(RequestHeader::SCHEMA.body, header)
 }
 
 const fn are_listed(of: &StructSchema, newest: i16) -> bool {
@@ -43,8 +43,8 @@ mod tests {
     #[test]
     fn unreviewed_tags_are_found_at_any_depth() {
         // Version 15 adds a tag to the request, and 17 one to its partitions.
-        assert!(are_reviewed(&fetch::FetchRequest::LATEST, 12));
-        assert!(!are_reviewed(&fetch::FetchRequest::LATEST, 15));
+        assert!(are_reviewed(&fetch::FetchRequest::SCHEMA, 12));
+        assert!(!are_reviewed(&fetch::FetchRequest::SCHEMA, 15));
         let topic = crate::define::support::body::<fetch::FetchTopic<'_>>();
         assert!(are_listed(topic, 12) && !are_listed(topic, 17));
     }

@@ -1,7 +1,7 @@
 //! Makes a maintainer decide for each new field that could take a topic past the filter.
 
 use super::{TOPICS, newest};
-use crate::api::latest;
+use crate::api::find_api;
 use crate::schema::{ApiKey, Entity, Kind, StructSchema};
 use std::collections::BTreeSet;
 use std::format;
@@ -44,7 +44,7 @@ fn add_unchecked(of: &StructSchema, newest: i16, unchecked: &mut BTreeSet<String
 #[test]
 fn each_topic_that_passes_is_checked_or_harmless() {
     let mut unchecked = BTreeSet::new();
-    for api in (0..).map_while(|key| latest::find_api(ApiKey(key))) {
+    for api in (0..).map_while(|key| find_api(ApiKey(key))) {
         for message in [api.request, api.response] {
             add_unchecked(message.body, newest(api.request, true), &mut unchecked);
         }

@@ -13,7 +13,6 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
     const DEFAULT: Self = Self::EMPTY;
     type Leaf = T::Leaf;
     type With<'b> = Array<'b, T::With<'b>>;
-    type All = Self;
 
     #[inline(always)]
     fn read<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self {

@@ -49,7 +49,7 @@ impl<const N: usize> BufferedSession<'_, N> {
         record: Record<'_>,
         value: ValueSum,
     ) -> Result<usize> {
-        let (message, mut places) = (const { &ProduceRequest::LATEST }, [Place::default()]);
+        let (message, mut places) = (const { &ProduceRequest::SCHEMA }, [Place::default()]);
         let header = self.header(message, PRODUCE.version())?;
         let batch = large_batch(BatchOptions::default(), record, value);
         let (request, space) = (request(topic, partition, batch), self.unsent.space());

@@ -3,7 +3,7 @@
 #![allow(clippy::indexing_slicing, reason = "a panic fails the test")]
 
 use super::{Decoder, NO_SKIP, Step};
-use crate::api::latest::MESSAGES;
+use crate::api::MESSAGES;
 use crate::schema::FieldId;
 use crate::stream::EventKind;
 use crate::wire::Mode;
@@ -130,7 +130,7 @@ fn for_each_body(check: impl Fn(&Decoder, &[u8], &mut Rng)) {
 fn the_bytes_after_an_error_in_a_nested_structure_can_become_trailing_ones() {
     // The name of the only topic is null, which version 1 does not allow.
     let body = b"\0\0\0\x01\xff\xffrest";
-    let schema = <crate::api::metadata::MetadataRequest<'_> as crate::message::Message<'_>>::LATEST;
+    let schema = <crate::api::metadata::MetadataRequest<'_> as crate::message::Message<'_>>::SCHEMA;
     let (mut decoder, mut input) = (Decoder::new(&schema, 1, body.len()).unwrap(), &body[..]);
     while let Ok(event) = decoder.next(&mut input) {
         assert!(event.is_some());

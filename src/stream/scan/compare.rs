@@ -17,7 +17,7 @@ use std::vec::Vec;
 
 macro_rules! responses {
     ($($message:ident $version:literal),*) => {
-        [$((&$message::LATEST, $version, outline!($message<'_>, $version))),*]
+        [$((&$message::SCHEMA, $version, outline!($message<'_>, $version))),*]
     };
 }
 

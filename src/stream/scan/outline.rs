@@ -7,7 +7,7 @@ use crate::wire::Extent;
 macro_rules! outline {
     ($message:ty, $version:expr) => {{
         use $crate::stream::Outline;
-        const ALL: Outline = Outline::of(&<$message as $crate::Message<'_>>::LATEST, $version);
+        const ALL: Outline = Outline::of(&<$message as $crate::Message<'_>>::SCHEMA, $version);
         const { &ALL.steps::<{ ALL.len }>() }
     }};
 }

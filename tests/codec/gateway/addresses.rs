@@ -58,7 +58,7 @@ fn a_buffer_of_the_documented_size_needs_no_padding() {
         let topics = vec![("t", 60); buffer.len() / 1_024 + 1];
         let response = |host: &str| metadata(version, brokers as i32, host, &topics);
 
-        let gateway = Gateway::new(api::latest::find_api, &new, &mut buffer);
+        let gateway = Gateway::new(api::find_api, &new, &mut buffer);
         let outcome = pass(gateway, &metadata_request(version), &[response(&old)], chunk);
         assert_eq!(outcome.client.len(), response(&new).len(), "{brokers} from {old} to {new}");
     }
@@ -72,8 +72,7 @@ fn the_longest_hosts_and_topics_fit_into_1024_bytes() {
         let responses = [Vec::new(), metadata(version, 5, old, &[(&topic, 1)])];
         for chunk in CHUNKS {
             let mut buffer = [0xa5; 1024];
-            let gateway =
-                Gateway::new(api::latest::find_api, &new, &mut buffer).only_topics(&|_| true);
+            let gateway = Gateway::new(api::find_api, &new, &mut buffer).only_topics(&|_| true);
             let outcome = pass(gateway, &requests, &responses, chunk);
             assert_eq!(outcome.stop, None);
             let got = MetadataResponse::decode(
@@ -228,7 +227,7 @@ fn a_newer_api_versions_request_is_made_too_new_for_the_broker_too() {
         )
     };
     for chunk in CHUNKS {
-        let newer = i16::from(ApiVersionsRequest::LATEST.versions.last) + 1;
+        let newer = i16::from(ApiVersionsRequest::SCHEMA.versions.last) + 1;
         let outcome = pass(filtered(&mut [0; 1024]), &request(newer), &[response(newer)], chunk);
         assert_eq!(
             (outcome.stop, outcome.broker, outcome.client),

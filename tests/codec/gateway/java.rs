@@ -36,7 +36,7 @@ pub(crate) fn topics(frame: &[u8]) -> Option<Topics> {
     let mut reader =
         Reader { bytes: frame, version: 0, is_flexible: false, topics: Topics::default() };
     let (key, version) = (ApiKey(reader.number(2)? as i16), reader.number(2)? as i16);
-    let schema = api::latest::find_api(key)?.request;
+    let schema = api::find_api(key)?.request;
     reader.topics.is_answered = true;
     if key == ApiKey::API_VERSIONS && version > schema.versions.last.into() {
         return Some(reader.topics);

@@ -64,7 +64,7 @@ fn fill(encoder: &mut Encoder<'_>, of: &StructSchema, path: &str) -> Result<()> 
 
 /// Returns the paths of the addresses that reach the client in this version of a response.
 fn revealed(response: &MessageSchema, version: i16) -> Vec<String> {
-    let request = api::latest::find(response.api_key, Role::Request).unwrap();
+    let request = api::find(response.api_key, Role::Request).unwrap();
     let [request, filled] = [request, response].map(|message| {
         let body = encode_to_vec(|buffer| {
             let mut encoder = Encoder::new(message, version, buffer)?;
@@ -93,7 +93,7 @@ fn revealed(response: &MessageSchema, version: i16) -> Vec<String> {
 #[test]
 fn each_address_is_hidden_or_harmless() {
     let mut found = BTreeSet::new();
-    for response in api::latest::MESSAGES.iter().filter(|message| message.role == Role::Response) {
+    for response in api::MESSAGES.iter().filter(|message| message.role == Role::Response) {
         found.extend(response.versions.iter().flat_map(|version| revealed(response, version)));
     }
     for path in HARMLESS {

@@ -6,7 +6,7 @@ use fastrand::Rng;
 use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
 use kafka_codec::api::describe_configs::DescribeConfigsResource;
 use kafka_codec::api::metadata::{MetadataRequest, MetadataResponse, MetadataResponseTopic};
-use kafka_codec::api::{self, latest::MESSAGES};
+use kafka_codec::api::{self, MESSAGES};
 use kafka_codec::exchange::{AddressPart, Addresses};
 use kafka_codec::gateway::{Gateway, StopReason};
 use kafka_codec::schema::{ApiSchema, MessageSchema, Role};
@@ -50,7 +50,7 @@ fn for_each_trial(mut check: impl FnMut(Trial)) {
     }
     let rounds = std::env::var("GATEWAY_ROUNDS").map_or(1, |rounds| rounds.parse().unwrap());
     for schema in MESSAGES.iter().filter(|schema| schema.role == Role::Request) {
-        let (key, api) = (schema.api_key, api::latest::find_api(schema.api_key).unwrap());
+        let (key, api) = (schema.api_key, api::find_api(schema.api_key).unwrap());
         for version in
             schema.versions.iter().filter(|version| (key, *version) != (ApiKey::SASL_HANDSHAKE, 0))
         {
@@ -82,7 +82,7 @@ impl Trial {
         // A random name has up to 520 bytes, and only the filter keeps one from a request.
         let least = if allows.is_some() { 2_100 } else { 1_024 };
         let mut buffer = vec![0xa5; self.random.usize(least..=4_096)];
-        let mut gateway = Gateway::<2>::new(api::latest::find_api, HOST, &mut buffer);
+        let mut gateway = Gateway::<2>::new(api::find_api, HOST, &mut buffer);
         if let Some(allows) = allows {
             gateway = gateway.only_topics(allows).allow_topic_maintenance();
         }
@@ -125,7 +125,7 @@ impl Trial {
     }
 
     fn asks_for_all_topics(&self, request: &[u8]) -> bool {
-        let request = frame::decode_request_with(&request[4..], api::latest::find_api)
+        let request = frame::decode_request_with(&request[4..], api::find_api)
             .unwrap()
             .decode::<MetadataRequest>();
         request.is_ok_and(|request| request.topics.is_none_or(|topics| topics.is_empty()))

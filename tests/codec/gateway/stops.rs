@@ -83,7 +83,7 @@ fn each_buffer_passes_the_frames_or_is_called_too_small() {
 #[test]
 fn a_host_of_the_gateway_that_kafka_cannot_carry_is_too_long() {
     let (host, mut buffer) = ("h".repeat(40_000), vec![0; 100_000]);
-    let gateway = Gateway::new(api::latest::find_api, &host, &mut buffer);
+    let gateway = Gateway::new(api::find_api, &host, &mut buffer);
     let outcome = pass(gateway, &metadata_request(4), &[metadata(4, 1, "b", &[])], 700);
     assert_eq!(text(outcome), "Metadata v4 response: it would be too long with the gateway's host");
 }

@@ -4,7 +4,7 @@ use super::peer::Delays;
 use super::{Error, Fault, Outcome, Peer, SessionFault, fault};
 use embassy_futures::poll_once;
 use fastrand::Rng;
-use kafka_codec::api::{heartbeat::*, latest::find};
+use kafka_codec::api::{find, heartbeat::*};
 use kafka_codec::frame::answered_version;
 use kafka_codec::schema::{MessageSchema, Role};
 use kafka_codec::session::io::{AsyncEvents, Events};
@@ -122,7 +122,7 @@ fn apis() -> Vec<(&'static MessageSchema, Open)> {
     let mut apis = Vec::new();
     macro_rules! add {
         (Request, $request:path) => {
-            apis.push((const { &<$request>::LATEST }, open::<$request> as Open))
+            apis.push((const { &<$request>::SCHEMA }, open::<$request> as Open))
         };
         ($role:ident, $other:path) => {};
     }

@@ -47,7 +47,7 @@ impl Server {
     }
 
     fn serve(&mut self, frame: &[u8]) {
-        let find = |api_key| (self.find)(api_key).or(kafka_codec::api::latest::find_api(api_key));
+        let find = |api_key| (self.find)(api_key).or(kafka_codec::api::find_api(api_key));
         let request = frame::decode_request_with(frame, find).expect("is a request");
         let api_key = ApiKey(request.header.request_api_key);
         let response = encode_to_vec(|buffer| match api_key {

@@ -27,7 +27,7 @@ fn check<M: Message<'static, With<'static> = M>, const FIRST: u8, const LAST: u8
     for version in versions {
         let choices: Vec<u8> = (0..200).map(|index| (index * 37 + version) as u8).collect();
         let body =
-            written(1 << 20, |out| arbitrary::body(const { &M::LATEST }, version, &choices, out));
+            written(1 << 20, |out| arbitrary::body(const { &M::SCHEMA }, version, &choices, out));
         bodies.push((version, body.unwrap()));
     }
     for (version, body) in bodies {

@@ -162,7 +162,7 @@ impl Traffic {
 /// Returns the name, the version and the content of a request. Fields that are zero, -1 or empty are left out.
 fn describe(request: &[u8]) -> String {
     let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
-    let message = api::latest::find(ApiKey(key), Role::Request).unwrap();
+    let message = api::find(ApiKey(key), Role::Request).unwrap();
     let subject = Subject::new(message, version, Framing::Size, request).unwrap();
     let json = Json::new(subject).unpacked(|_, _| Ok(())).to_string();
     let content = shorten(serde_json::from_str(&json).unwrap());

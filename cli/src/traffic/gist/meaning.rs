@@ -79,7 +79,7 @@ impl Hasher for OfId {
 pub(super) fn of(field: FieldId) -> Option<Meaning> {
     static ALL: LazyLock<Meanings> = LazyLock::new(|| {
         let mut all = Meanings::default();
-        api::latest::MESSAGES.iter().for_each(|message| add(message.body, &mut all));
+        api::MESSAGES.iter().for_each(|message| add(message.body, &mut all));
         all
     });
     ALL.get(&field).copied()

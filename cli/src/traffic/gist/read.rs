@@ -251,7 +251,7 @@ fn add(text: &mut String, word: &str) {
 /// Decodes a message that follows its version. Clients with newer versions add fields at the end.
 fn nested<'a, M: Message<'a>>(bytes: &'a [u8]) -> Option<M> {
     let (version, body) = bytes.split_first_chunk()?;
-    let version = i16::from_be_bytes(*version).min(i16::from(M::LATEST.versions.last));
+    let version = i16::from_be_bytes(*version).min(i16::from(M::SCHEMA.versions.last));
     M::decode(version, body).ok()
 }
 

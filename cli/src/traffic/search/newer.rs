@@ -54,9 +54,8 @@ fn client_id(frame: Frame<'_>) -> Result<Option<&str>, Guess> {
 
 /// Returns `true` if one of the next releases of Kafka can have this API and version.
 fn is_next(ids: RequestIds) -> bool {
-    let is_near = api::latest::find_api(ApiKey(ids.api_key.0.max(NEXT_APIS) - NEXT_APIS)).is_some();
-    let newest =
-        api::latest::find_api(ids.api_key).and_then(|api| api.request.versions.iter().last());
+    let is_near = api::find_api(ApiKey(ids.api_key.0.max(NEXT_APIS) - NEXT_APIS)).is_some();
+    let newest = api::find_api(ids.api_key).and_then(|api| api.request.versions.iter().last());
     is_near && ids.api_version <= newest.unwrap_or(0) + NEXT_VERSIONS
 }
 

@@ -33,7 +33,7 @@ pub(crate) fn write() -> Result<ExitCode> {
         let [api_key, version, body] = line.split('\t').collect::<Vec<_>>()[..] else {
             return Err("no line of three parts".into());
         };
-        let schema = api::latest::find_api(ApiKey(api_key.parse()?)).ok_or("no such API")?.request;
+        let schema = api::find_api(ApiKey(api_key.parse()?)).ok_or("no such API")?.request;
         let (version, mut body) = (version.parse()?, unhex(body).ok_or("no hex")?);
         // A random type of resource would hardly ever pass.
         patch(schema, version, &mut body, |event| {
@@ -92,9 +92,8 @@ pub(crate) fn read() -> Result<ExitCode> {
 fn topics(frame: &[u8]) -> Option<Vec<String>> {
     let (seen, mut buffer) = (Mutex::new(Vec::new()), [0; 8_192]);
     let allows = |topic: &str| seen.lock().map(|mut seen| seen.push(topic.to_owned())).is_ok();
-    let mut gateway: Gateway<'_> = Gateway::new(api::latest::find_api, "", &mut buffer)
-        .only_topics(&allows)
-        .allow_topic_maintenance();
+    let mut gateway: Gateway<'_> =
+        Gateway::new(api::find_api, "", &mut buffer).only_topics(&allows).allow_topic_maintenance();
     let request = [&(frame.len() as u32).to_be_bytes(), frame].concat();
     gateway.requests.space().get_mut(..request.len())?.copy_from_slice(&request);
     gateway.requests.received(request.len());

@@ -1,8 +1,8 @@
 //! Compares the responses that refuse requests with those of Kafka's own classes.
 
 use crate::{Result, hex, unhex};
-use kafka_codec::api::latest::{MESSAGES, find, find_api};
 use kafka_codec::api::produce::ProduceRequest;
+use kafka_codec::api::{MESSAGES, find, find_api};
 use kafka_codec::frame::{self, RequestHeader};
 use kafka_codec::inspect::smallest;
 use kafka_codec::schema::{MessageSchema, Role};

@@ -4,11 +4,11 @@
 
 use kafka_codec::api::api_versions::ApiVersionsResponse;
 use kafka_codec::api::heartbeat::HeartbeatResponse;
-use kafka_codec::api::latest::{MESSAGES, find_api};
 use kafka_codec::api::metadata::{MetadataResponse, MetadataResponseBroker};
 use kafka_codec::api::produce::ProduceRequest;
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateResponse;
 use kafka_codec::api::sasl_handshake::SaslHandshakeResponse;
+use kafka_codec::api::{MESSAGES, find_api};
 use kafka_codec::frame::{ResponseHeader, decode_request_with, encode_response};
 use kafka_codec::inspect::smallest_frame;
 use kafka_codec::record::{Batch, Batches, Compression};

@@ -321,7 +321,7 @@ mod tests {
     const BODY: &[u8] = b"\x03\x03ab\x00\x02c\x00\x01\x00\x01\x01\x07\x02xy";
 
     fn whole(mode: Mode) -> Whole<'static> {
-        let message = api::latest::find_by_name("MetadataRequest").expect("a message");
+        let message = api::find_by_name("MetadataRequest").expect("a message");
         Whole::read(mode, message, 9, BODY).expect("events")
     }
 

@@ -67,7 +67,7 @@ fn frame_subject(json: &Json) -> Found {
     let (Some(key), Some(version)) = (int16(json, "api_key"), int16(json, "api_version")) else {
         return Ok(None);
     };
-    let message = api::latest::find(ApiKey(key), role);
+    let message = api::find(ApiKey(key), role);
     let name = match message {
         Some(message) => message.name().into(),
         None => format!("{role:?} of API key {key}"),
@@ -98,7 +98,7 @@ fn check_frame(
         _ => ResponseHeader::SCHEMA.name(),
     };
     let (Some(header), Some(version)) =
-        (api::latest::find_by_name(header), frame.message.header_version(frame.version))
+        (api::find_by_name(header), frame.message.header_version(frame.version))
     else {
         return Err("no header goes before this message".into());
     };

@@ -22,7 +22,7 @@ paint! { released, {
     pub colour: &'a str = since(0),
     pub coats: i8 = since(0),
 } }
-const RELEASED: &MessageSchema = &released::PaintRequest::LATEST;
+const RELEASED: &MessageSchema = &released::PaintRequest::SCHEMA;
 
 /// Returns the schema of the released message, with the properties in `changes` replaced.
 fn schema(changes: Json) -> Json {
@@ -75,7 +75,7 @@ fn latest_repeats_the_facts_that_still_hold() {
         pub colour: &'a str = since(0),
         pub coats: i8 = since(0),
     } }
-    let adopted = &adopted::PaintRequest::LATEST;
+    let adopted = &adopted::PaintRequest::SCHEMA;
     let mut schema = schema(json!({
         "validVersions": "1-3", "flexibleVersions": "2+", "latestVersionUnstable": true,
         "headerVersions": { "0-1": "1", "2": "2", "3+": "3" },
@@ -151,7 +151,7 @@ fn a_field_that_becomes_nullable_gets_a_successor() {
 // In `PaintRequest`, end `colour` with `versions(0, 1)`. Add after it:
 late colour_v2: Option<&'a str> = since(2).nullable_since(2).default(None),";
     assert_eq!(to_paste(&schema, RELEASED), expected);
-    assert_eq!(differences(&schema, &adopted::PaintRequest::LATEST), []);
+    assert_eq!(differences(&schema, &adopted::PaintRequest::SCHEMA), []);
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn a_field_that_widens_gets_a_successor() {
         pub coats: i8 = versions(0, 1),
         late coats_v2: i32 = since(2),
     } }
-    let adopted = &adopted::PaintRequest::LATEST;
+    let adopted = &adopted::PaintRequest::SCHEMA;
     let twice = schema(json!({ "validVersions": "0-2", "fields": [
         field("Colour", "string", "0+"), field("Coats", "int8", "0-1"), field("Coats", "int32", "2+"),
     ] }));

@@ -5,7 +5,7 @@ use kafka_codec::{Encoder, Message};
 /// Checks that the typed default and an empty message from the encoder have the same bytes, which
 /// decode to the default.
 fn check_defaults<B: Message<'static>>() -> usize {
-    let message = &B::LATEST;
+    let message = &B::SCHEMA;
     for version in message.versions.iter() {
         let at = format!("{} v{version}", message.name());
         let (mut typed, empty) = ([0xa5; 512], Box::leak(Box::new([0xa5; 512])));

@@ -40,7 +40,7 @@ fn version(json: &Json, name: &str) -> i16 {
 /// Returns bodies from Java's message classes.
 fn vectors() -> Vec<Sample> {
     let sample = |json: &Json| Sample {
-        message: api::latest::find_by_name(json["message"].as_str().unwrap()).unwrap(),
+        message: api::find_by_name(json["message"].as_str().unwrap()).unwrap(),
         version: version(json, "version"),
         bytes: unhex(json["hex"].as_str().unwrap()),
     };
@@ -56,7 +56,7 @@ fn captures() -> Vec<Sample> {
         let (bytes, of) = (unhex(json["hex"].as_str().unwrap()), version(&json, "api_version"));
         let is_request = json["dir"] == "request";
         let role = if is_request { Role::Request } else { Role::Response };
-        let message = api::latest::find(ApiKey(version(&json, "api_key")), role).unwrap();
+        let message = api::find(ApiKey(version(&json, "api_key")), role).unwrap();
         let header = message.header_version(of).unwrap();
         let (name, rest) = if is_request {
             let read = RequestHeader::decode_prefix(Mode::Strict, header, &bytes).unwrap();
@@ -68,7 +68,7 @@ fn captures() -> Vec<Sample> {
         let trailing = json["trailing_bytes"].as_u64().unwrap_or(0) as usize;
         let (header_bytes, body) = bytes.split_at(bytes.len() - rest);
         let body = body[..body.len() - trailing].to_vec();
-        let header_message = api::latest::find_by_name(name).unwrap();
+        let header_message = api::find_by_name(name).unwrap();
         let bytes = header_bytes.to_vec();
         samples.push(Sample { message: header_message, version: header, bytes });
         samples.push(Sample { message, version: of, bytes: body });
@@ -82,7 +82,7 @@ fn typed_messages_hold_what_java_writes() {
     let text = std::fs::read_to_string(data("smallest.txt")).unwrap();
     for line in text.lines() {
         let [name, version, hex] = *line.split(' ').collect::<Vec<_>>() else { panic!("{line}") };
-        let (message, bytes) = (api::latest::find_by_name(name).unwrap(), unhex(hex));
+        let (message, bytes) = (api::find_by_name(name).unwrap(), unhex(hex));
         let mut out = vec![0xa5; bytes.len() + 1];
         let round_trip = round_trip_of(message).unwrap();
         let typed = round_trip(Mode::Strict, version.parse().unwrap(), &bytes, &mut out).unwrap();
