@@ -362,7 +362,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         if is_full && self.state.trimmed_at != Some(completed)
             || completed >= self.state.trimmed_at.unwrap_or(0) + TRIM_AFTER
         {
-            return Some(StoreOp::Trim(Some(oldest).filter(|end| *end > 0)));
+            return Some(StoreOp::Trim(oldest));
         }
         let (pending, garbage) = (
             totals.stored.saturating_sub(completed),

@@ -30,8 +30,8 @@ pub(crate) enum StoreOp {
     LoadName(BacklogId, ValueKey),
     LoadOffsets(TopicId),
     LoadHint(TopicId, ValueKey),
-    /// Forget the entries before this number or, without one, those before the first that is needed.
-    Trim(Option<u64>),
+    /// Forget the entries before this number or, if it is 0, those before the first that is needed.
+    Trim(u64),
     Compact,
 }
 

@@ -99,9 +99,9 @@ impl Journal<'_, '_> {
         }
     }
 
-    /// Restores the totals, before the second pass. The store has synced the records before `synced_end`, if that is not 0.
+    /// Restores the totals, before the second pass. The store has synced the records before `synced_end`.
     pub(crate) fn restore_totals(&mut self, totals: &Totals, synced_end: u64) {
-        // Only a store that knows the numbers of its entries compacts them.
+        // If the store has no numbered entry, no gap can come from compaction.
         self.outbox
             .inventory_mut()
             .restore(Totals { stored: totals.stored.max(synced_end), ..*totals }, synced_end > 0);

@@ -44,8 +44,8 @@ const MIN_SIZE: u64 = 128 << 10;
 
 /// A store in a file, for hosts.
 ///
-/// Entries from [`push`](Store::push) survive if the process is killed. After [`sync`](Store::sync), all entries survive a
-/// loss of power. Entries and values can have 2 MiB. Calls block the thread, and their futures are ready at once.
+/// After [`sync`](Store::sync), all entries and values survive a loss of power. Entries and values can have 2 MiB.
+/// Calls block the thread, and their futures are ready at once.
 ///
 /// While there is no network, the file grows until it reaches its [size limit](Self::max_size) or the disk is full. Then
 /// senders wait. The store needs no free disk space to drain, and the file shrinks when most of its entries are forgotten. A
@@ -190,25 +190,6 @@ impl FileStore {
         Ok(())
     }
 
-    fn append(
-        &mut self,
-        rank: u64,
-        fill: impl FnOnce(&mut [u8]) -> usize,
-    ) -> Result<(), StoreError<io::Error>> {
-        self.run(Self::migrate)?;
-        if self.migration.is_some() {
-            return Err(StoreError::Full);
-        }
-        let longest = self.longest();
-        let len = fill(self.buffer.get_mut(..longest).unwrap_or_default()).min(longest);
-        match self.run(|store| store.container.push(Entry { rank, bytes: store.buffer.get(..len) }))
-        {
-            // If the store is empty, waiting for deliveries would not help.
-            Err(error) if is_full(&error) && self.container.backlog() > 0 => Err(StoreError::Full),
-            result => Ok(result?),
-        }
-    }
-
     fn read_entries(
         &mut self,
         rank: u64,
@@ -221,18 +202,34 @@ impl FileStore {
         })
     }
 
-    /// Forgets the entries below `rank`, and then those before the one at which `each` breaks.
-    fn forget_entries(
-        &mut self,
-        rank: u64,
-        each: impl FnMut(Entry<'_>) -> ControlFlow<()>,
-    ) -> io::Result<()> {
+    /// Returns the number of intact entries before the first one that is needed.
+    fn count_unneeded(&mut self, mut is_needed: impl FnMut(&[u8]) -> bool) -> io::Result<usize> {
+        let mut count = 0;
+        self.read_entries(0, |entry| {
+            if entry.bytes.is_some_and(&mut is_needed) {
+                return ControlFlow::Break(());
+            }
+            count += usize::from(entry.bytes.is_some());
+            ControlFlow::Continue(())
+        })?;
+        Ok(count)
+    }
+
+    /// Forgets the entries below `rank`, and then `count` intact ones.
+    fn forget_entries(&mut self, rank: u64, mut count: usize) -> io::Result<()> {
+        let each = |entry: Entry<'_>| {
+            if count == 0 {
+                return ControlFlow::Break(());
+            }
+            count -= usize::from(entry.bytes.is_some());
+            ControlFlow::Continue(())
+        };
         self.run(|store| match &mut store.migration {
             Some(migration) if rank > 0 => migration.forget(|_| ControlFlow::Continue(())),
             Some(migration) => migration.forget(each),
             None => store.container.read(rank, each).map(|end| store.container.forget(end)),
         })?;
-        // After an error, the caller would forget as many entries again.
+        // The entries are forgotten even if this fails.
         if let Err(error) = self.run(Self::release_space) {
             log::warn!("the store cannot shrink: {error}");
         }
@@ -265,41 +262,8 @@ impl Store for FileStore {
         (self.container.max_len() / 4).min(LONGEST as u64) as usize
     }
 
-    async fn push(
-        &mut self,
-        fill: impl FnOnce(&mut [u8]) -> usize,
-    ) -> Result<(), StoreError<io::Error>> {
-        // While writes fail, each retry would otherwise queue the entry once more.
-        self.run(|store| store.container.flush())?;
-        self.append(0, fill)?;
-        Ok(self.run(|store| store.container.flush())?)
-    }
-
     async fn sync(&mut self) -> io::Result<()> {
         self.run(|store| store.container.sync())
-    }
-
-    async fn read(&mut self, mut each: impl FnMut(&[u8]) -> ControlFlow<()>) -> io::Result<()> {
-        self.read_entries(0, |entry| entry.bytes.map_or(ControlFlow::Continue(()), &mut each))
-    }
-
-    async fn forget(&mut self, mut count: usize) -> io::Result<()> {
-        self.forget_entries(0, |entry| {
-            if count == 0 {
-                return ControlFlow::Break(());
-            }
-            count -= usize::from(entry.bytes.is_some());
-            ControlFlow::Continue(())
-        })
-    }
-
-    async fn save(&mut self, key: u8, value: &[u8]) -> io::Result<()> {
-        self.save_value(key.into(), value)?;
-        self.sync().await
-    }
-
-    async fn load(&mut self, key: u8, value: &mut [u8]) -> io::Result<usize> {
-        self.load_value(key.into(), value).await
     }
 
     async fn open_store(&mut self) -> Result<StoreInfo, Cause> {
@@ -307,11 +271,9 @@ impl Store for FileStore {
         self.run(|store| store.container.commit()).map_err(|error| self.cause_of(&error))?;
         let header = self.container.header();
         Ok(StoreInfo {
-            max_value: usize::MAX,
-            max_key: u16::MAX,
             value_overhead: OVERHEAD as u16,
-            synced_end: header.tail.rank,
             has_lost_values: header.has_lost_values,
+            ..StoreInfo::new(header.tail.rank)
         })
     }
 
@@ -325,12 +287,28 @@ impl Store for FileStore {
         Ok(self.container.value_room() as usize)
     }
 
+    fn is_nearly_full(&self) -> bool {
+        false
+    }
+
     async fn push_numbered(
         &mut self,
         number: u64,
         fill: impl FnOnce(&mut [u8]) -> usize,
     ) -> Result<(), StoreError<io::Error>> {
-        self.append(number.saturating_add(1), fill)
+        self.run(Self::migrate)?;
+        if self.migration.is_some() {
+            return Err(StoreError::Full);
+        }
+        let longest = self.longest();
+        let len = fill(self.buffer.get_mut(..longest).unwrap_or_default()).min(longest);
+        let rank = number.saturating_add(1);
+        match self.run(|store| store.container.push(Entry { rank, bytes: store.buffer.get(..len) }))
+        {
+            // If the store is empty, waiting for deliveries would not help.
+            Err(error) if is_full(&error) && self.container.backlog() > 0 => Err(StoreError::Full),
+            result => Ok(result?),
+        }
     }
 
     async fn read_from(
@@ -344,9 +322,11 @@ impl Store for FileStore {
     async fn forget_before(
         &mut self,
         number: u64,
-        _is_needed: impl FnMut(&[u8]) -> bool,
+        is_needed: impl FnMut(&[u8]) -> bool,
     ) -> io::Result<()> {
-        self.forget_entries(lowest_rank(number), |_| ControlFlow::Break(()))
+        // The entries are counted first, so that damage before the first needed one stays visible.
+        let count = if number == 0 { self.count_unneeded(is_needed)? } else { 0 };
+        self.forget_entries(lowest_rank(number), count)
     }
 
     async fn compact_entries(

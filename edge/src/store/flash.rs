@@ -172,48 +172,6 @@ impl<F: NorFlash, const N: usize> FlashStore<F, N> {
             }
         }
     }
-
-    async fn push_ranked(
-        &mut self,
-        rank: u64,
-        fill: impl FnOnce(&mut [u8]) -> usize,
-    ) -> Result<(), StoreError<FlashError<F::Error>>> {
-        self.prepare(Access::Write).await?;
-        let longest = self.longest();
-        let len = fill(self.buffer.get_mut(..longest).unwrap_or_default()).min(longest);
-        let entry = self.buffer.get(..len).unwrap_or_default();
-        let hash = crc32c(0, entry) ^ rank as u32;
-        let end = self.queue.as_ref().map_or((0, 0), |queue| queue.head().order());
-        let result = match (self.unsure.replace(Attempt { hash, end }), &self.queue) {
-            (Some(last), Some(queue)) if last.hash == hash && queue.has_entry_from(last.end) => {
-                Ok(true)
-            }
-            _ => Queue::push(&mut self.queue, &mut self.pool, rank, entry).await,
-        };
-        let is_stored = self.finish(result)?;
-        self.unsure = None;
-        if is_stored { Ok(()) } else { Err(StoreError::Full) }
-    }
-
-    async fn save_value(&mut self, key: u16, value: &[u8]) -> Result<(), FlashError<F::Error>> {
-        if value.len() > self.longest().min(max_payload::<F>()) {
-            return Err(FlashError::Buffer);
-        }
-        self.prepare(Access::Write).await?;
-        let result = self.values.save(&mut self.pool, key, value, &mut self.buffer).await;
-        self.finish(result)
-    }
-
-    async fn read_entries(
-        &mut self,
-        number: Option<u64>,
-        each: impl FnMut(&[u8]) -> ControlFlow<()>,
-    ) -> Result<(), FlashError<F::Error>> {
-        self.prepare(Access::Read).await?;
-        let Some(queue) = &mut self.queue else { return Ok(()) };
-        let result = queue.read(&mut self.pool, number, each, &mut self.buffer).await;
-        self.finish(result)
-    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -230,13 +188,6 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         legacy_longest::<F>(N)
     }
 
-    fn push(
-        &mut self,
-        fill: impl FnOnce(&mut [u8]) -> usize,
-    ) -> impl Future<Output = Result<(), StoreError<Self::Error>>> {
-        self.push_ranked(0, fill)
-    }
-
     async fn sync(&mut self) -> Result<(), Self::Error> {
         self.prepare(Access::Write).await?;
         if let Some(queue) = &mut self.queue {
@@ -244,34 +195,6 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         }
         let result = self.values.sync(&mut self.pool, &mut self.buffer).await;
         self.finish(result)
-    }
-
-    fn read(
-        &mut self,
-        each: impl FnMut(&[u8]) -> ControlFlow<()>,
-    ) -> impl Future<Output = Result<(), Self::Error>> {
-        self.read_entries(None, each)
-    }
-
-    async fn forget(&mut self, count: usize) -> Result<(), Self::Error> {
-        self.prepare(Access::Read).await?;
-        let Some(queue) = &mut self.queue else { return Ok(()) };
-        self.unsure = None;
-        let result = queue.forget(&mut self.pool, count).await;
-        self.finish(result)
-    }
-
-    async fn save(&mut self, key: u8, value: &[u8]) -> Result<(), Self::Error> {
-        self.save_value(key.into(), value).await?;
-        self.sync().await
-    }
-
-    fn load(
-        &mut self,
-        key: u8,
-        value: &mut [u8],
-    ) -> impl Future<Output = Result<usize, Self::Error>> {
-        self.load_value(key.into(), value)
     }
 
     async fn open_store(&mut self) -> Result<StoreInfo, Cause> {
@@ -317,20 +240,38 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         !space.entries_can_grow() && self.queue.as_ref().is_some_and(is_in_reserve)
     }
 
-    fn push_numbered(
+    async fn push_numbered(
         &mut self,
         number: u64,
         fill: impl FnOnce(&mut [u8]) -> usize,
-    ) -> impl Future<Output = Result<(), StoreError<Self::Error>>> {
-        self.push_ranked(rank_of_number(number), fill)
+    ) -> Result<(), StoreError<Self::Error>> {
+        self.prepare(Access::Write).await?;
+        let longest = self.longest();
+        let len = fill(self.buffer.get_mut(..longest).unwrap_or_default()).min(longest);
+        let entry = self.buffer.get(..len).unwrap_or_default();
+        let rank = rank_of_number(number);
+        let hash = crc32c(0, entry) ^ rank as u32;
+        let end = self.queue.as_ref().map_or((0, 0), |queue| queue.head().order());
+        let result = match (self.unsure.replace(Attempt { hash, end }), &self.queue) {
+            (Some(last), Some(queue)) if last.hash == hash && queue.has_entry_from(last.end) => {
+                Ok(true)
+            }
+            _ => Queue::push(&mut self.queue, &mut self.pool, rank, entry).await,
+        };
+        let is_stored = self.finish(result)?;
+        self.unsure = None;
+        if is_stored { Ok(()) } else { Err(StoreError::Full) }
     }
 
-    fn read_from(
+    async fn read_from(
         &mut self,
         number: u64,
         each: impl FnMut(&[u8]) -> ControlFlow<()>,
-    ) -> impl Future<Output = Result<(), Self::Error>> {
-        self.read_entries(Some(number), each)
+    ) -> Result<(), Self::Error> {
+        self.prepare(Access::Read).await?;
+        let Some(queue) = &mut self.queue else { return Ok(()) };
+        let result = queue.read(&mut self.pool, number, each, &mut self.buffer).await;
+        self.finish(result)
     }
 
     async fn forget_before(
@@ -341,7 +282,11 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         self.prepare(Access::Read).await?;
         let Some(queue) = &mut self.queue else { return Ok(()) };
         self.unsure = None;
-        let result = queue.forget_before(&mut self.pool, number, is_needed, &mut self.buffer).await;
+        let (pool, buffer) = (&mut self.pool, &mut self.buffer);
+        let result = match number {
+            0 => queue.forget_unneeded(pool, is_needed, buffer).await,
+            _ => queue.forget_before(pool, number, is_needed, buffer).await,
+        };
         self.finish(result)
     }
 
@@ -363,7 +308,12 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         key: u16,
         value: &[u8],
     ) -> Result<(), StoreError<Self::Error>> {
-        Ok(self.save_value(key, value).await?)
+        if value.len() > self.longest().min(max_payload::<F>()) {
+            return Err(FlashError::Buffer.into());
+        }
+        self.prepare(Access::Write).await?;
+        let result = self.values.save(&mut self.pool, key, value, &mut self.buffer).await;
+        Ok(self.finish(result)?)
     }
 
     async fn load_value(&mut self, key: u16, value: &mut [u8]) -> Result<usize, Self::Error> {

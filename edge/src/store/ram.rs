@@ -1,7 +1,8 @@
 //! The absence of a store.
 
 use crate::handle::Kafka;
-use crate::store::{Store, StoreError};
+use crate::status::cause::Cause;
+use crate::store::{Store, StoreError, StoreInfo};
 use core::convert::Infallible;
 use core::future::pending;
 use core::ops::ControlFlow;
@@ -21,30 +22,63 @@ impl Store for Ram {
 
     const LASTS: bool = false;
 
+    async fn open_store(&mut self) -> Result<StoreInfo, Cause> {
+        Ok(StoreInfo::new(0))
+    }
+
     fn longest(&self) -> usize {
         usize::MAX
     }
 
-    async fn push(
+    fn cause_of(&self, error: &Infallible) -> Cause {
+        match *error {}
+    }
+
+    async fn push_numbered(
         &mut self,
+        _: u64,
         _: impl FnOnce(&mut [u8]) -> usize,
     ) -> Result<(), StoreError<Infallible>> {
         Ok(())
     }
 
-    async fn read(&mut self, _: impl FnMut(&[u8]) -> ControlFlow<()>) -> Result<(), Infallible> {
+    async fn sync(&mut self) -> Result<(), Infallible> {
         Ok(())
     }
 
-    async fn forget(&mut self, _: usize) -> Result<(), Infallible> {
+    async fn read_from(
+        &mut self,
+        _: u64,
+        _: impl FnMut(&[u8]) -> ControlFlow<()>,
+    ) -> Result<(), Infallible> {
         Ok(())
     }
 
-    async fn save(&mut self, _: u8, _: &[u8]) -> Result<(), Infallible> {
+    async fn forget_before(
+        &mut self,
+        _: u64,
+        _: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), Infallible> {
         Ok(())
     }
 
-    async fn load(&mut self, _: u8, _: &mut [u8]) -> Result<usize, Infallible> {
+    async fn compact_entries(&mut self, _: impl FnMut(&[u8]) -> bool) -> Result<(), Infallible> {
+        Ok(())
+    }
+
+    fn is_nearly_full(&self) -> bool {
+        false
+    }
+
+    async fn reserve_values(&mut self, _: usize, _: usize) -> Result<usize, Infallible> {
+        Ok(usize::MAX)
+    }
+
+    async fn save_deferred(&mut self, _: u16, _: &[u8]) -> Result<(), StoreError<Infallible>> {
+        Ok(())
+    }
+
+    async fn load_value(&mut self, _: u16, _: &mut [u8]) -> Result<usize, Infallible> {
         Ok(0)
     }
 

@@ -31,11 +31,7 @@ pub(crate) trait StoreCalls {
     ) -> Result<bool, Cause>;
     async fn commit(&mut self) -> Result<(), Cause>;
     async fn scan(&mut self, start: u64, each: &mut EntryVisitor<'_>) -> Result<(), Cause>;
-    async fn trim(
-        &mut self,
-        end: Option<u64>,
-        is_needed: impl FnMut(&[u8]) -> bool,
-    ) -> Result<(), Cause>;
+    async fn trim(&mut self, end: u64, is_needed: impl FnMut(&[u8]) -> bool) -> Result<(), Cause>;
     async fn compact(&mut self, is_needed: impl FnMut(&[u8]) -> bool) -> Result<(), Cause>;
     async fn put(&mut self, key: u16, value: &[u8]) -> Result<(), Cause>;
     async fn get(&mut self, key: u16, value: &mut [u8]) -> Result<usize, Cause>;

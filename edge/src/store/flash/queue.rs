@@ -265,30 +265,29 @@ impl Queue {
         }
     }
 
-    /// Calls `each` for the entries. With a `number`, skips those below it, and passes an empty entry for damage.
+    /// Calls `each` for the entries from `number` on, and passes an empty entry for damage.
     pub(super) async fn read<F: NorFlash>(
         &mut self,
         pool: &mut Pool<F>,
-        number: Option<u64>,
+        number: u64,
         mut each: impl FnMut(&[u8]) -> ControlFlow<()>,
         buffer: &mut [u8],
     ) -> Fallible<(), F> {
         let mut cursor = self.tail;
-        if let Some(number @ 1..) = number {
+        if number > 0 {
             self.seek(pool, &mut cursor, number, buffer).await?;
             self.last_read = Bookmark { cursor, rank: number.min(self.rank) };
         }
-        let shows_loss = self.has_lost_page && number.is_some();
-        let mut flow = if shows_loss { each(&[]) } else { ControlFlow::Continue(()) };
+        let mut flow = if self.has_lost_page { each(&[]) } else { ControlFlow::Continue(()) };
         while flow.is_continue() {
             match self.next(pool, &mut cursor, buffer).await? {
                 Item::Data { len, .. } => flow = each(payload(buffer, len)?),
-                Item::Damage if number.is_some() => flow = each(&[]),
-                Item::Damage | Item::Commit { .. } | Item::Overflow { .. } => {}
+                Item::Damage => flow = each(&[]),
+                Item::Commit { .. } | Item::Overflow { .. } => {}
                 Item::End => break,
             }
         }
-        if shows_loss && flow.is_continue() {
+        if self.has_lost_page && flow.is_continue() {
             _ = each(&[]);
         }
         Ok(())
@@ -336,16 +335,17 @@ impl Queue {
         Ok(())
     }
 
-    /// Forgets `count` entries. It takes effect in one step, so a dropped call can be repeated.
-    pub(super) async fn forget<F: NorFlash>(
+    /// Forgets the entries before the first one that is needed.
+    pub(super) async fn forget_unneeded<F: NorFlash>(
         &mut self,
         pool: &mut Pool<F>,
-        mut count: usize,
+        mut is_needed: impl FnMut(&[u8]) -> bool,
+        buffer: &mut [u8],
     ) -> Fallible<(), F> {
         let (mut tail, mut ahead) = (self.tail, self.tail);
         loop {
-            match self.next(pool, &mut ahead, &mut []).await? {
-                Item::Data { .. } if count > 0 => (tail, count) = (ahead, count - 1),
+            match self.next(pool, &mut ahead, buffer).await? {
+                Item::Data { len, .. } if !is_needed(payload(buffer, len)?) => tail = ahead,
                 // The page with its overflow must not be skipped.
                 item if ahead.is_long_entry::<F>(item) => {
                     self.tail = tail;
