@@ -80,13 +80,13 @@ pub struct Received<'b> {
     pub headers: Headers<'b>,
 }
 
-/// A record, or a gap between records, that does not borrow the program's buffer yet.
+/// An [`Event`] that does not borrow the program's buffer yet.
 pub(crate) enum Polled {
-    Missed(u64),
     /// The first bytes of the buffer contain the record as it was sent.
     Record(Copied),
     /// They contain its beginning. The value has this size.
     Long(Copied, usize),
+    Other(Event<'static>),
 }
 
 /// A record in the first bytes of the buffer.
@@ -98,24 +98,24 @@ pub(crate) struct Copied {
 }
 
 impl Polled {
-    /// Returns what was found, given the buffer.
+    /// Returns the event, given the buffer.
     pub(crate) fn view(self, buffer: &[u8]) -> Event<'_> {
         match self {
-            Self::Missed(records) => Event::Missed { records },
             Self::Record(copied) => Event::Record(copied.whole(buffer)),
             Self::Long(copied, length) => Event::Long { begin: copied.beginning(buffer), length },
+            Self::Other(event) => event,
         }
     }
 }
 
 // The records have been read before, so reading them again cannot fail.
 impl Copied {
-    pub(crate) fn whole(self, buffer: &[u8]) -> Received<'_> {
+    fn whole(self, buffer: &[u8]) -> Received<'_> {
         let record = absent_batch().split_record(self.of(buffer)).map(|(record, _)| record);
         self.view(record.unwrap_or_default())
     }
 
-    pub(crate) fn beginning(self, buffer: &[u8]) -> Received<'_> {
+    fn beginning(self, buffer: &[u8]) -> Received<'_> {
         let record = absent_batch().begin_record(self.of(buffer)).map(|start| start.record);
         self.view(record.unwrap_or_default())
     }

@@ -26,8 +26,6 @@ const QUIET: Duration = Duration::from_secs(10);
 /// The number of such times in a row after which the access point has dropped the board.
 const MAX_QUIET: u8 = 6;
 
-/// `true` if the driver is a [`Wifi`]. Nothing else reports frames.
-static IS_WATCHED: AtomicBool = AtomicBool::new(false);
 /// `true` if a frame has arrived since the last look.
 static HAS_RECEIVED: AtomicBool = AtomicBool::new(false);
 /// The board's address and that of its router, while an ARP request is due.
@@ -85,7 +83,7 @@ async fn wait_for_silence(network: Stack<'_>) {
         Timer::after(QUIET).await;
         quiet += 1;
         match network.config_v4().map(|config| (config.address.address(), config.gateway)) {
-            _ if HAS_RECEIVED.swap(false, Relaxed) || !IS_WATCHED.load(Relaxed) => quiet = 0,
+            _ if HAS_RECEIVED.swap(false, Relaxed) => quiet = 0,
             Some((own, Some(router))) => {
                 REQUEST.lock(|request| request.set(Some((own, router))));
                 STACK_TASK.wake();
@@ -100,7 +98,6 @@ async fn wait_for_silence(network: Stack<'_>) {
 
 impl Wifi {
     pub(crate) fn new(driver: NetDriver<'static>) -> Self {
-        IS_WATCHED.store(true, Relaxed);
         Self(driver)
     }
 

@@ -8,7 +8,7 @@ use crate::consumer::assignment::Assignment;
 use crate::consumer::batch::Origin;
 use crate::consumer::fetch::READ_COMMITTED;
 use crate::consumer::partition::{AssignedPartition, AssignmentId, Kind};
-use crate::consumer::received::Polled;
+use crate::consumer::received::Event;
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::subscription::Subscription;
 use crate::context::Context;
@@ -227,10 +227,10 @@ impl Assignment<'_> {
         Some(())
     }
 
-    pub(in crate::consumer) fn take_missed(&mut self, topic: TopicId) -> Option<Polled> {
+    pub(in crate::consumer) fn take_missed(&mut self, topic: TopicId) -> Option<Event<'static>> {
         let subscription = self.subscriptions.get_mut(topic).filter(|known| known.has_gap)?;
         subscription.has_gap = false;
-        Some(Polled::Missed(core::mem::take(&mut subscription.missed)))
+        Some(Event::Missed { records: core::mem::take(&mut subscription.missed) })
     }
 
     /// Lets a long record of a partition end early if it waits to be fetched again, since the log no longer has it.
