@@ -32,6 +32,11 @@ pub(crate) fn cause_of(code: c_int) -> Cause {
     }
 }
 
+/// Returns the code for the result of a call, which is `None` while the call has to be repeated.
+pub(crate) fn code_of_result(result: Option<core::result::Result<(), Cause>>) -> Result<c_int> {
+    Ok(ok_if(result.transpose().map_err(code_of)?.is_some()))
+}
+
 pub(crate) fn code_of(cause: Cause) -> c_int {
     match cause {
         Cause::Unreachable(ErrorKind::AddrNotAvailable) => KAFKA_EDGE_ERROR_HOST_NOT_FOUND,

@@ -68,6 +68,8 @@ pub const KAFKA_EDGE_ERROR_NOT_SUBSCRIBED: c_int = -212;
 pub const KAFKA_EDGE_ERROR_TOO_MANY_HEADERS: c_int = -213;
 /// The program has used the topic since the start.
 pub const KAFKA_EDGE_ERROR_TOPIC_IN_USE: c_int = -214;
+/// The client has a group or a store, so it can subscribe only if KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT was set before the start.
+pub const KAFKA_EDGE_ERROR_AUTO_COMMIT_UNSET: c_int = -215;
 
 // Records.
 
@@ -221,6 +223,7 @@ texts! {
     KAFKA_EDGE_ERROR_NOT_SUBSCRIBED => "the client has not subscribed to the topic",
     KAFKA_EDGE_ERROR_TOO_MANY_HEADERS => "a record has more than KAFKA_EDGE_MAX_HEADERS headers",
     KAFKA_EDGE_ERROR_TOPIC_IN_USE => "the program has used the topic since the start",
+    KAFKA_EDGE_ERROR_AUTO_COMMIT_UNSET => "set KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT before kafka_edge_start(): 0 if the program commits, 1 if the client does",
     KAFKA_EDGE_ERROR_FULL => "there is no room for the record now",
     KAFKA_EDGE_ERROR_TOO_LARGE => "the record is too large for the client's memory, the store or the topic",
     KAFKA_EDGE_ERROR_TOPIC => "the topic is invalid, missing or forbidden, or has no slot; see the status",

@@ -31,11 +31,18 @@ mod store;
 
 mod produce;
 
+mod subscribe;
+
 mod consume;
+
+mod commit;
+
+mod position;
 
 mod status;
 
 mod arena;
+mod auto_commit;
 mod cause;
 mod client;
 mod common;

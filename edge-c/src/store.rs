@@ -72,7 +72,7 @@ impl Store for FlashStore<Driver, BUFFER_SIZE> {
 }
 
 /// Keeps records, the producer's state and the consumer's offsets in flash, so that each record is written once despite a loss of
-/// power. Bytes in the region that are no store are overwritten.
+/// power. Bytes in the region that are no store are overwritten. A consumer also needs KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT.
 ///
 /// A record with its key and headers can then have about 25 bytes less than the CMake variable KAFKA_EDGE_FLASH_BUFFER_SIZE, by
 /// default 1,024.

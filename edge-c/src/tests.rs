@@ -5,6 +5,7 @@
 )]
 
 mod clocks;
+mod committing;
 mod consuming;
 mod header;
 mod lives;
