@@ -4,6 +4,8 @@ import re
 from pathlib import Path
 
 BLOCK = re.compile(r"^```(rust|c)(?:,\w+)?\n(.*?)^```", re.DOTALL | re.MULTILINE)
+# The blocks of `firmware` are a few lines of a board's project, and that of `sim` calls a client that the reader brings.
+SKIPPED = ("firmware", "sim", "target")
 FUNCTION = re.compile(r"^pub (?:async )?fn (\w+)", re.MULTILINE)
 
 
@@ -12,8 +14,7 @@ def extract(checkout: Path, directory: Path) -> dict[str, Path]:
     programs: dict[str, Path] = {}
     for page in sorted(checkout.rglob("*.md")):
         path = page.relative_to(checkout)
-        # The blocks under `firmware` are a few lines of a board's project.
-        if path.parts[0] in ("firmware", "target") or page.is_symlink():
+        if path.parts[0] in SKIPPED or page.is_symlink():
             continue
         text = page.read_text("utf-8")
         functions: dict[str, Path] = {}
@@ -29,8 +30,6 @@ def extract(checkout: Path, directory: Path) -> dict[str, Path]:
 
 def complete(code: str, page: Path, functions: dict[str, Path]) -> str:
     """Adds what a reader of `page` would add to a block of Rust. `functions` has the files of those in earlier blocks."""
-    if re.search(r"^let ", code, re.MULTILINE):
-        return f"fn main() {{ {code} }}"
     # The page links to each module that readers copy.
     for link in re.findall(r"\]\(([^)]+\.rs)\)", page.read_text("utf-8")):
         module = f"mod {Path(link).stem};"
