@@ -24,9 +24,9 @@ fn structs() -> Vec<&'static StructSchema> {
     all
 }
 
-/// Returns the released versions, which do not change. `cargo drift` checks the later ones.
+/// Returns each version of each message with this role.
 fn pairs(role: Role) -> impl Iterator<Item = (&'static MessageSchema, i16)> {
-    let of_role = kafka_codec::api::MESSAGES.iter().filter(move |message| message.role == role);
+    let of_role = MESSAGES.iter().filter(move |message| message.role == role);
     of_role.flat_map(|message| message.versions.iter().map(move |version| (message, version)))
 }
 
@@ -71,9 +71,7 @@ fn requests_name_their_responses() {
     fn check<Q: Request<'static>>() {
         let (request, response) = (Q::SCHEMA, <Q::Response<'static> as Message<'static>>::SCHEMA);
         assert_eq!((response.api_key, response.role), (request.api_key, Role::Response));
-        for api in [Q::API, Q::API] {
-            assert_eq!(api.request.versions, api.response.versions, "{}", request.name());
-        }
+        assert_eq!(Q::API.request.versions, Q::API.response.versions, "{}", request.name());
     }
     macro_rules! each { ($($key:literal, $role:ident, $body:path;)*) => { $(each!(@$role $body);)* };
         (@Request $body:path) => { check::<$body>() };

@@ -8,6 +8,7 @@ mod java;
 mod leaks;
 mod link;
 mod lists;
+mod max_negotiated;
 mod properties;
 mod refusals;
 mod serve;
@@ -33,6 +34,11 @@ fn gateway(buffer: &mut [u8]) -> Gateway<'_> {
 
 fn filtered(buffer: &mut [u8]) -> Gateway<'_> {
     gateway(buffer).only_topics(&|topic| topic.starts_with("plant."))
+}
+
+/// Returns the versions of a request up to the newest that a gateway passes.
+fn negotiated(request: &MessageSchema) -> impl Iterator<Item = i16> {
+    request.versions.first.into()..=request.max_negotiated.into()
 }
 
 /// Passes requests and their responses in chunks of one size, with a program that changes nothing.

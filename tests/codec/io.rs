@@ -16,6 +16,8 @@ mod forms;
 mod giving_up;
 mod login;
 #[cfg(feature = "std")]
+mod max_negotiated;
+#[cfg(feature = "std")]
 mod own;
 mod peer;
 mod reading;

@@ -301,7 +301,7 @@ fn an_unsupported_version_of_api_versions_is_refused_in_version_0() {
     {
         let request = decode_request(&request).expect("decodes");
         let expected =
-            [&b"\0\0\0\x10\0\0\0\0\0\x23\0\0\0\x01\0\x12\0\0\0"[..], &[schema.versions.last]]
+            [&b"\0\0\0\x10\0\0\0\0\0\x23\0\0\0\x01\0\x12\0\0\0"[..], &[schema.max_negotiated]]
                 .concat();
         let mut buffer = [0; 100];
         let refusal = request.refuse(ErrorCode::UnsupportedVersion, &mut buffer);

@@ -227,7 +227,7 @@ fn a_newer_api_versions_request_is_made_too_new_for_the_broker_too() {
         )
     };
     for chunk in CHUNKS {
-        let newer = i16::from(ApiVersionsRequest::SCHEMA.versions.last) + 1;
+        let newer = i16::from(ApiVersionsRequest::SCHEMA.max_negotiated) + 1;
         let outcome = pass(filtered(&mut [0; 1024]), &request(newer), &[response(newer)], chunk);
         assert_eq!(
             (outcome.stop, outcome.broker, outcome.client),

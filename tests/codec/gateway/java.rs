@@ -38,7 +38,7 @@ pub(crate) fn topics(frame: &[u8]) -> Option<Topics> {
     let (key, version) = (ApiKey(reader.number(2)? as i16), reader.number(2)? as i16);
     let schema = api::find_api(key)?.request;
     reader.topics.is_answered = true;
-    if key == ApiKey::API_VERSIONS && version > schema.versions.last.into() {
+    if key == ApiKey::API_VERSIONS && version > schema.max_negotiated.into() {
         return Some(reader.topics);
     }
     reader.number(4)?;

@@ -94,7 +94,8 @@ fn revealed(response: &MessageSchema, version: i16) -> Vec<String> {
 fn each_address_is_hidden_or_harmless() {
     let mut found = BTreeSet::new();
     for response in api::MESSAGES.iter().filter(|message| message.role == Role::Response) {
-        found.extend(response.versions.iter().flat_map(|version| revealed(response, version)));
+        let request = api::find(response.api_key, Role::Request).unwrap();
+        found.extend(negotiated(request).flat_map(|version| revealed(response, version)));
     }
     for path in HARMLESS {
         assert!(found.remove(*path), "{path} need not be in `HARMLESS`");

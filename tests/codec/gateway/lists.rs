@@ -18,7 +18,7 @@ fn told(version: i16, len: usize, apis: &[ApiVersion<'_>]) -> Vec<(i16, i16, i16
 fn apis_without_a_version_that_passes_are_left_out() {
     let apis = [(3, 0), (999, 0), (12, 50), (11, 2)]
         .map(|(key, min)| ApiVersion::new(ApiKey(key), min..=99));
-    let newest = |key| api::find(ApiKey(key), Role::Request).unwrap().versions.last.into();
+    let newest = |key| api::find(ApiKey(key), Role::Request).unwrap().max_negotiated.into();
     for version in [0, 3] {
         assert_eq!(told(version, 1_024, &apis), [(3, 0, newest(3)), (11, 2, newest(11))]);
     }

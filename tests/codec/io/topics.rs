@@ -41,7 +41,8 @@ fn check<Q: AsMessage<'static, Message: Request<'static>>>(
     ids: i16,
     request: impl Fn(Topics) -> Q,
 ) {
-    let (names, newest) = (ids - 1, Q::Message::SCHEMA.latest_stable());
+    let schema = Q::Message::SCHEMA;
+    let (names, newest) = (ids - 1, schema.latest_stable().min(schema.max_negotiated.into()));
     assert!(newest >= ids);
     // The results with a broker that has all versions, only those with names, and only those with ids.
     let cases: [(Topics, _); 6] = [
