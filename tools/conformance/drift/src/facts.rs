@@ -1,9 +1,9 @@
-//! Derives the arguments of `#[api]` and `#[latest]` from a release. Uses `release`, `kafka` and `set`.
+//! Derives the arguments of `#[api]` and `#[message]` from a release. Uses `release`, `kafka` and `set`.
 
 use crate::kafka::Schema;
 use crate::release::Release;
 use crate::set::Set;
-use kafka_codec::schema::MessageSchema;
+use kafka_codec::schema::{MessageSchema, Role};
 use std::collections::BTreeMap;
 
 /// The versions of a message, and their properties.
@@ -15,6 +15,8 @@ pub(crate) struct Facts {
     unstable: Set,
     /// For each non-standard header, the versions of the message that have it.
     headers: BTreeMap<i16, Set>,
+    /// The limit that keeps connections and gateways at their present version of a request.
+    max_negotiated: Option<i16>,
 }
 
 impl Facts {
@@ -32,12 +34,22 @@ impl Facts {
             current: Set::default(),
             unstable: message.unstable.into(),
             headers: [(header.into(), unusual.into())].into(),
+            max_negotiated: (message.role == Role::Request)
+                .then_some(message.max_negotiated.into()),
         }
     }
 
     /// Returns the facts of the release for its versions, and ours for those that it has dropped.
     pub(crate) fn changed(release: &Release, schema: &Schema, message: &MessageSchema) -> Self {
-        Self::removed(message).updated(release, schema)
+        let mut facts = Self::removed(message).updated(release, schema);
+        if let Some(limit) = facts.max_negotiated {
+            // Connections would also move to a version that becomes stable.
+            let chosen = newest_stable(limit, &message.unstable.into());
+            if newest_stable(limit, &facts.unstable) > chosen {
+                facts.max_negotiated = chosen.or(Some(limit));
+            }
+        }
+        facts
     }
 
     fn updated(mut self, release: &Release, schema: &Schema) -> Self {
@@ -74,7 +86,14 @@ impl Facts {
         self.flexible_since.is_some_and(|first| version >= first.into())
     }
 
-    /// Returns the attribute that starts with `head`, such as `latest(`. Comments before it name the facts that do not fit.
+    /// Returns the attribute that replaces the one of `message`.
+    pub(crate) fn replacement(&self, message: &MessageSchema) -> String {
+        let role = format!("{:?}", message.role);
+        let key = Some(message.api_key.0).filter(|key| *key >= 0);
+        self.attribute(&head(message.name(), key, &role))
+    }
+
+    /// Returns the attribute that starts with `head`, such as `message(Data, `. Comments before it name the facts that do not fit.
     pub(crate) fn attribute(&self, head: &str) -> String {
         let ranges = |set: &Set| -> Vec<String> {
             set.runs().iter().map(|(first, last)| format!("{first}..={last}")).collect()
@@ -87,6 +106,7 @@ impl Facts {
         let headers = self.headers.iter().flat_map(|(header, versions)| {
             ranges(versions).into_iter().map(move |range| format!("{range} => {header}"))
         });
+        let limit = self.max_negotiated.filter(|limit| self.versions.contains(limit + 1));
         let mut comments = String::new();
         let mut arguments = vec![];
         for (name, mut values) in [
@@ -95,6 +115,7 @@ impl Facts {
             ("current", current),
             ("unstable", ranges(&self.unstable)),
             ("header", headers.collect()),
+            ("max_negotiated", limit.iter().map(i16::to_string).collect()),
         ] {
             arguments.extend(values.pop().map(|newest| format!("{name} = {newest}")));
             for value in values {
@@ -105,4 +126,18 @@ impl Facts {
         }
         format!("{comments}#[{head}{})]", arguments.join(", "))
     }
+}
+
+/// Returns the start of the attribute for the message `name`, up to its versions.
+pub(crate) fn head(name: &str, api_key: Option<i16>, role: &str) -> String {
+    match (api_key, name.strip_suffix("Request")) {
+        (Some(key), Some(api)) => format!("api({key}, {role}, response = super::{api}Response, "),
+        (Some(key), None) => format!("api({key}, {role}, "),
+        (None, _) => format!("message({role}, "),
+    }
+}
+
+/// Returns the newest version up to `limit` that is not among the `unstable` ones.
+fn newest_stable(limit: i16, unstable: &Set) -> Option<i16> {
+    (0..=limit).rev().find(|version| !unstable.contains(*version))
 }

@@ -15,14 +15,15 @@
 //!
 //! | Change in Kafka | Output |
 //! |---|---|
-//! | A message's versions, or which are current, unstable, flexible or have another header | The whole `#[latest(..)]`. Put it after `#[api]` or `#[message]`, in place of an earlier one |
-//! | A new field | Its `late` line, and the field before it |
+//! | A message's versions, or which are current, unstable, flexible or have another header | The whole `#[api(..)]` or `#[message(..)]`, which replaces ours. For a request, it has the `max_negotiated` that keeps connections at their version |
+//! | A new field | Its line, and the field before it |
 //! | A field that newer versions lack | Its `versions(..)` |
-//! | An untagged field that widens or becomes nullable | Its `versions(..)`, and a `late` successor such as `port_v14`. Keep that name, by which the tool pairs both with Kafka's field |
-//! | A new message or structure | Its definition, with `pub` members |
+//! | An untagged field that widens or becomes nullable | Its `versions(..)`, and a successor such as `port_v14`. Keep that name, by which the tool pairs both with Kafka's field |
+//! | A new message or structure | Its definition |
 //!
 //! The tool treats every existing definition as released. It shows a renamed field as one new and one missing field,
-//! which belong in `RENAMED` instead.
+//! which belong in `RENAMED` instead. It advises a successor only for a version that our message lacks, so paste all lines
+//! of a message before you run it again.
 //!
 //! # Adopting a release
 //! CONTRIBUTING.md has the steps for the definitions. These steps follow:
@@ -37,11 +38,8 @@
 //! 4. If the tool stops at a new property of the schema files, find out what it means for the encoding, and add it to
 //!    `kafka.rs`. A new `entityType` needs a variant in the codec's `src/schema/annotation.rs`.
 //! 5. Set `NEWEST` in `compare.rs` to the release's number. Add the release to the intended differences that still
-//!    apply, and to `part_drift` in `tools/scripts/parts.sh`, and use it in `part_oracle` there and as `newest` in
-//!    `tools/conformance/replay/run`. Update the counts in `tests/codec/definitions.rs` and
-//!    `tools/conformance/verify/tests/messages/`.
-//!
-//! A new error code makes `./check.sh semver` warn that `ErrorCode::Unknown` has moved, which is harmless.
+//!    apply, and to `part_drift` in `tools/scripts/parts.sh`, and use it in `part_oracle` there. Update the counts
+//!    in `tests/codec/definitions.rs` and `tools/conformance/verify/tests/messages/`.
 
 mod compare;
 mod constants;

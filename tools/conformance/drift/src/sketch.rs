@@ -1,22 +1,18 @@
 //! Writes definitions of messages and fields that are not defined here yet. They lack the
 //! descriptions, and do not compile until these are added. Uses `facts` and `kafka`.
 
-use crate::facts::Facts;
+use crate::facts::{self, Facts};
 use crate::kafka::{Field, Range, Schema};
 use std::fmt::Write;
 
 /// Returns the definition of a message and of its structures.
 pub(crate) fn message(schema: &Schema, facts: &Facts) -> String {
     let role = upper_first(&schema.role);
-    let response = schema.name.strip_suffix("Request");
-    let response =
-        response.map_or(String::new(), |api| format!("response = super::{api}Response, "));
     let mut attributes = match schema.api_key {
         Some(id) if schema.role == "metadata" => {
             format!("// Type {id} in `record_types!`.\n{}", facts.attribute("message(Data, "))
         }
-        Some(key) => facts.attribute(&format!("api({key}, {role}, {response}")),
-        None => facts.attribute(&format!("message({role}, ")),
+        key => facts.attribute(&facts::head(&schema.name, key, &role)),
     };
     if !schema.listeners.is_empty() {
         let _ = write!(attributes, "\n#[listeners({})]", schema.listeners.join(", "));
@@ -56,7 +52,7 @@ fn definition<'s>(
     text
 }
 
-/// Returns the line that defines a field from version `first` on, without `pub` or `late`.
+/// Returns the line that defines a field from version `first` on, without `pub`.
 pub(crate) fn field(name: &str, field: &Field, first: u8) -> String {
     let (Range(mut versions), Range(mut nullable)) = (field.versions, field.nullable_versions);
     versions.first = first;

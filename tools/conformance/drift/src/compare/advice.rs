@@ -1,12 +1,11 @@
 //! Writes the changes with which a released struct follows Kafka.
 //!
-//! A member keeps its type. If Kafka widens a field or makes it nullable, the member ends, and a late field succeeds it.
+//! A member keeps its type. If Kafka widens a field or makes it nullable, the member ends, and a new member succeeds it.
 //! The successor has Kafka's name with its own first version, such as `port_v14`.
 
 use crate::kafka::{Field, Schema};
 use crate::set::Set;
 use crate::sketch;
-use kafka_codec::api;
 use kafka_codec::schema::{FieldSchema, MessageSchema, StructSchema};
 
 /// One of our structs, with its message on both sides.
@@ -16,7 +15,7 @@ pub(super) struct Advice<'s> {
     pub(super) of: &'static StructSchema,
 }
 
-/// A late field that continues another one with a new type.
+/// A member that continues another one with a new type.
 pub(super) struct Successor {
     pub(super) name: String,
     /// The instruction to end the old field, and the line for the new one.
@@ -34,8 +33,8 @@ impl Advice<'_> {
     /// Returns the line for a new field, and its place.
     pub(super) fn add(&self, theirs: &Field, previous: Option<&str>) -> String {
         let place = previous.map_or("as the first field".into(), |name| format!("after `{name}`"));
-        let late = self.late(&self.name(theirs), theirs, theirs.versions.0.first);
-        format!("// In `{}`, {place}:\n{late}", self.of.name())
+        let line = self.line(&self.name(theirs), theirs, theirs.versions.0.first);
+        format!("// In `{}`, {place}:\n{line}", self.of.name())
     }
 
     /// Returns the instruction to give the field `name` a last version.
@@ -67,18 +66,17 @@ impl Advice<'_> {
         } else {
             return None;
         };
-        let released = api::find_by_name(self.message.name()).unwrap_or(self.message).versions;
-        let kept = released.last.max(ours.versions().first);
+        let kept = self.message.versions.last.max(ours.versions().first);
         let first = u8::try_from(changed.iter().find(|version| *version > kept.into())?).ok()?;
         let end = self.end(name, ours, first - 1);
         let name = format!("{}_v{first}", original_name(name, ours));
-        let text = format!("{end} Add after it:\n{}", self.late(&name, theirs, first));
+        let text = format!("{end} Add after it:\n{}", self.line(&name, theirs, first));
         Some(Successor { name, text })
     }
 
-    /// Returns the line for a late field from version `first` on, and the structures that are new with it.
-    fn late(&self, name: &str, theirs: &Field, first: u8) -> String {
-        let mut text = format!("late {}\n", sketch::field(name, theirs, first));
+    /// Returns the line for a member from version `first` on, and the structures that are new with it.
+    fn line(&self, name: &str, theirs: &Field, first: u8) -> String {
+        let mut text = format!("pub {}\n", sketch::field(name, theirs, first));
         text += &sketch::structures(self.schema, theirs, &mut struct_names(self.message.body));
         text.trim_end().into()
     }

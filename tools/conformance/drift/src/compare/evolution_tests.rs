@@ -5,20 +5,19 @@ use super::*;
 use kafka_codec::Message;
 use serde_json::{Value as Json, json};
 
-/// Defines `PaintRequest` in a module, with an optional `#[latest]`.
-macro_rules! paint { ($module:ident, $(#[latest $latest:tt])? { $($fields:tt)* }) => {
+/// Defines `PaintRequest` in a module, with these versions.
+macro_rules! paint { ($module:ident, [$($facts:tt)*] { $($fields:tt)* }) => {
     #[allow(unreachable_pub, dead_code, reason = "only the schema is used")]
     mod $module {
         use kafka_codec::define::*;
         kafka_codec::message! {
-            #[api(1000, Request, versions = 0..=1)]
-            $(#[latest $latest])?
+            #[api(1000, Request, $($facts)*)]
             pub struct PaintRequest<'a> { $($fields)* }
         }
     }
 } }
 
-paint! { released, {
+paint! { released, [versions = 0..=1] {
     pub colour: &'a str = since(0),
     pub coats: i8 = since(0),
 } }
@@ -54,24 +53,30 @@ fn to_paste(schema: &Json, message: &'static MessageSchema) -> String {
 }
 
 #[test]
-fn each_changed_fact_gives_one_latest_line() {
+fn each_changed_fact_gives_one_attribute() {
     assert_eq!(differences(&schema(json!({})), RELEASED), []);
     for (changes, facts) in [
-        (json!({ "validVersions": "0-2" }), "0..=2"),
+        (json!({ "validVersions": "0-2" }), "0..=2, max_negotiated = 1"),
         (json!({ "validVersions": "1" }), "0..=1, current = 1..=1"),
         (json!({ "validVersions": "none" }), "0..=1, current = none"),
         (json!({ "latestVersionUnstable": true }), "0..=1, unstable = 1..=1"),
-        (json!({ "validVersions": "0-2", "flexibleVersions": "2+" }), "0..=2, flexible = 2.."),
+        (
+            json!({ "validVersions": "0-2", "flexibleVersions": "2+" }),
+            "0..=2, flexible = 2.., max_negotiated = 1",
+        ),
         (json!({ "headerVersions": { "0": "0", "1+": "1" } }), "0..=1, header = 0..=0 => 0"),
     ] {
-        assert_eq!(to_paste(&schema(changes), RELEASED), format!("#[latest(versions = {facts})]"));
+        assert_eq!(
+            to_paste(&schema(changes), RELEASED),
+            format!("#[api(1000, Request, response = super::PaintResponse, versions = {facts})]")
+        );
     }
 }
 
 #[test]
-fn latest_repeats_the_facts_that_still_hold() {
+fn the_attribute_repeats_the_facts_that_still_hold() {
     paint! { adopted,
-        #[latest(versions = 0..=3, flexible = 2.., current = 1..=3, unstable = 3..=3, header = 3..=3 => 3)] {
+        [versions = 0..=3, flexible = 2.., current = 1..=3, unstable = 3..=3, header = 3..=3 => 3, max_negotiated = 1] {
         pub colour: &'a str = since(0),
         pub coats: i8 = since(0),
     } }
@@ -82,7 +87,7 @@ fn latest_repeats_the_facts_that_still_hold() {
     }));
     assert_eq!(
         to_paste(&schema, RELEASED),
-        "#[latest(versions = 0..=3, flexible = 2.., current = 1..=3, unstable = 3..=3, header = 3..=3 => 3)]"
+        "#[api(1000, Request, response = super::PaintResponse, versions = 0..=3, flexible = 2.., current = 1..=3, unstable = 3..=3, header = 3..=3 => 3, max_negotiated = 1)]"
     );
     assert_eq!(differences(&schema, adopted), []);
 
@@ -91,8 +96,18 @@ fn latest_repeats_the_facts_that_still_hold() {
     schema["headerVersions"] = Json::Null;
     assert_eq!(
         to_paste(&schema, adopted),
-        "#[latest(versions = 0..=4, flexible = 2.., current = 1..=4, header = 3..=4 => 3)]"
+        "#[api(1000, Request, response = super::PaintResponse, versions = 0..=4, flexible = 2.., current = 1..=4, header = 3..=4 => 3, max_negotiated = 1)]"
     );
+}
+
+#[test]
+fn a_version_that_becomes_stable_is_not_negotiated() {
+    paint! { unstable, [versions = 0..=1, unstable = 1..=1] {
+        pub colour: &'a str = since(0),
+        pub coats: i8 = since(0),
+    } }
+    let text = to_paste(&schema(json!({})), &unstable::PaintRequest::SCHEMA);
+    assert!(text.ends_with(" versions = 0..=1, max_negotiated = 0)]"), "{text}");
 }
 
 #[test]
@@ -101,7 +116,7 @@ fn two_unusual_headers_are_pointed_out() {
     assert_eq!(
         to_paste(&schema, RELEASED),
         "// The attribute has room for one range, so it lacks `header = 0..=0 => 0`.\n\
-         #[latest(versions = 0..=1, header = 1..=1 => 3)]"
+         #[api(1000, Request, response = super::PaintResponse, versions = 0..=1, header = 1..=1 => 3)]"
     );
 }
 
@@ -115,18 +130,18 @@ fn unreadable_header_versions_are_a_difference() {
 }
 
 #[test]
-fn new_fields_are_late_and_new_structures_have_members() {
+fn new_fields_and_structures_have_their_places() {
     let mut brushes = field("Brushes", "[]Brush", "2+");
     brushes["fields"] = json!([field("Width", "int8", "2+")]);
     let schema = schema(json!({ "validVersions": "0-2", "fields": [
         field("RoomId", "int32", "2+"), brushes, field("Colour", "string", "0-1"), field("Coats", "int8", "0+"),
     ] }));
     let expected = "\
-#[latest(versions = 0..=2)]
+#[api(1000, Request, response = super::PaintResponse, versions = 0..=2, max_negotiated = 1)]
 // In `PaintRequest`, as the first field:
-late room_id: i32 = since(2),
+pub room_id: i32 = since(2),
 // In `PaintRequest`, after `room_id`:
-late brushes: Array<'a, Brush<'a>> = since(2),
+pub brushes: Array<'a, Brush<'a>> = since(2),
 structure! {
     pub struct Brush<'a> {
         pub width: i8 = since(2),
@@ -138,28 +153,28 @@ structure! {
 
 #[test]
 fn a_field_that_becomes_nullable_gets_a_successor() {
-    paint! { adopted, #[latest(versions = 0..=2)] {
+    paint! { adopted, [versions = 0..=2, max_negotiated = 1] {
         pub colour: &'a str = versions(0, 1),
-        late colour_v2: Option<&'a str> = since(2).nullable_since(2).default(None),
+        pub colour_v2: Option<&'a str> = since(2).nullable_since(2).default(None),
         pub coats: i8 = since(0),
     } }
     let mut schema = schema(json!({ "validVersions": "0-2" }));
     schema["fields"][0]["nullableVersions"] = "2+".into();
     schema["fields"][0]["default"] = "null".into();
     let expected = "\
-#[latest(versions = 0..=2)]
+#[api(1000, Request, response = super::PaintResponse, versions = 0..=2, max_negotiated = 1)]
 // In `PaintRequest`, end `colour` with `versions(0, 1)`. Add after it:
-late colour_v2: Option<&'a str> = since(2).nullable_since(2).default(None),";
+pub colour_v2: Option<&'a str> = since(2).nullable_since(2).default(None),";
     assert_eq!(to_paste(&schema, RELEASED), expected);
     assert_eq!(differences(&schema, &adopted::PaintRequest::SCHEMA), []);
 }
 
 #[test]
 fn a_field_that_widens_gets_a_successor() {
-    paint! { adopted, #[latest(versions = 0..=2)] {
+    paint! { adopted, [versions = 0..=2, max_negotiated = 1] {
         pub colour: &'a str = since(0),
         pub coats: i8 = versions(0, 1),
-        late coats_v2: i32 = since(2),
+        pub coats_v2: i32 = since(2),
     } }
     let adopted = &adopted::PaintRequest::SCHEMA;
     let twice = schema(json!({ "validVersions": "0-2", "fields": [
@@ -170,7 +185,7 @@ fn a_field_that_widens_gets_a_successor() {
     for schema in [&twice, &in_place] {
         let text = to_paste(schema, RELEASED);
         assert!(text.contains("end `coats` with `versions(0, 1)`"), "{text}");
-        assert!(text.ends_with("\nlate coats_v2: i32 = since(2),"), "{text}");
+        assert!(text.ends_with("\npub coats_v2: i32 = since(2),"), "{text}");
     }
     assert_eq!(differences(&twice, adopted), []);
     // Here Kafka has changed the bytes of released versions, which a maintainer has to judge.
@@ -184,7 +199,7 @@ fn a_new_field_follows_the_successor_of_the_field_before_it() {
     let schema = schema(json!({ "validVersions": "0-2", "fields": [
         field("Colour", "string", "0+"), field("Coats", "int32", "0+"), field("Dry", "bool", "2+"),
     ] }));
-    assert!(to_paste(&schema, RELEASED).ends_with("after `coats_v2`:\nlate dry: bool = since(2),"));
+    assert!(to_paste(&schema, RELEASED).ends_with("after `coats_v2`:\npub dry: bool = since(2),"));
 }
 
 #[test]

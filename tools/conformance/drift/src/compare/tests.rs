@@ -218,9 +218,9 @@ fn what_a_newer_release_adds_is_new() {
     assert_eq!(
         sketches,
         [
-            "#[latest(versions = 0..=3, flexible = 0..)]",
+            "#[api(60, Response, versions = 0..=3, flexible = 0..)]",
             "// In `DescribeClusterBroker`, after `rack`:\n\
-             late zone: Option<&'a str> = since(3).nullable_since(3),"
+             pub zone: Option<&'a str> = since(3).nullable_since(3),"
         ]
     );
     let found: Vec<_> = found.iter().map(|d| d.show("4.5.0").to_string()).collect();
