@@ -1,49 +1,29 @@
-"""Reads the structures in `src/api` from their source text, for `frozen.py` and tools/conformance/replay."""
+"""Reads the structures in `src/api` from their source text, for `frozen.py`."""
 
 import re
 from dataclasses import dataclass
 from pathlib import Path
 
 STRUCT = re.compile(r"\b(?:message|structure)!\s*\{([^{}$]*?)pub\s+struct\s+(\w+)\s*<\s*'\w+\s*>\s*\{([^{}]*)\}")
-ATTRIBUTE = re.compile(r"#\s*\[\s*(\w+)\s*\(([^\]]*)\)\s*\]")
-FIELD = re.compile(r"\b(pub|late)\s+([\w#]+)\s*:([^=]+)=((?:\s*\.?\s*\w+\s*\((?:[^()]|\([^()]*\))*\))+)")
+ATTRIBUTE = re.compile(r"#\s*\[\s*(?:api|message)\s*\(([^\]]*)\)\s*\]")
+FIELD = re.compile(r"\bpub\s+([\w#]+)\s*:[^=]+=((?:\s*\.?\s*\w+\s*\((?:[^()]|\([^()]*\))*\))+)")
 COMMENT = re.compile(r"//[^\n]*|/\*.*?\*/", re.DOTALL)
 
 
 @dataclass
-class Attribute:
-    """An attribute such as `#[api(..)]`."""
-
-    name: str
-    arguments: str  # Without white space.
-    span: tuple[int, int]
-
-
-@dataclass
-class Field:
-    """A member or a late field."""
-
-    name: str
-    is_late: bool
-    type: str
-    spec: str  # The text after `=`, without white space.
-    start: int
-
-
-@dataclass
 class Struct:
-    """A message or a structure. All positions count the characters of its file."""
+    """A message or a structure. Its texts have no white space."""
 
     name: str
-    file: Path
-    start: int
-    attributes: dict[str, Attribute]
-    fields: list[Field]
+    arguments: list[str]  # Those of `#[api]` or `#[message]`. A structure has none.
+    fields: dict[str, str]  # For each name, the text after `=`.
 
-    @property
-    def released(self) -> Attribute | None:
-        """The `#[api]` or `#[message]` of a message."""
-        return self.attributes.get("api") or self.attributes.get("message")
+    def versions(self, argument: str) -> range:
+        """Returns the versions of an argument such as `unstable = 1..=2` or `max_negotiated = 3`, if it is there."""
+        for text in self.arguments:
+            if found := re.fullmatch(rf"{argument}=(\d+)(?:\.\.=(\d+))?", text):
+                return range(int(found[1]), int(found[2] or found[1]) + 1)
+        return range(0)
 
 
 def read(root: Path) -> list[Struct]:
@@ -54,19 +34,13 @@ def read(root: Path) -> list[Struct]:
 
 def parse(file: Path, source: str) -> list[Struct]:
     """Returns the definitions in the text of a file."""
-    text = COMMENT.sub(lambda comment: " " * len(comment[0]), source)
     structs = []
-    for found in STRUCT.finditer(text):
-        attributes = {
-            it[1]: Attribute(it[1], compact(it[2]), it.span()) for it in ATTRIBUTE.finditer(text, *found.span(1))
-        }
-        fields = [
-            Field(it[2], it[1] == "late", it[3], compact(it[4]), it.start())
-            for it in FIELD.finditer(text, *found.span(3))
-        ]
-        if rest := FIELD.sub("", found[3]).strip(", \t\n"):
-            raise SystemExit(f"{file}: cannot read `{rest}` in {found[2]}")
-        structs.append(Struct(found[2], file, found.start(), attributes, fields))
+    for attributes, name, body in STRUCT.findall(COMMENT.sub(" ", source)):
+        if rest := FIELD.sub("", body).strip(", \t\n"):
+            raise SystemExit(f"{file}: cannot read `{rest}` in {name}")
+        attribute = ATTRIBUTE.search(attributes)
+        arguments = compact(attribute[1]).split(",") if attribute else []
+        structs.append(Struct(name, arguments, {field: compact(spec) for field, spec in FIELD.findall(body)}))
     return structs
 
 

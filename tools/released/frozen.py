@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Fails if a released definition has another `#[api]` or `#[message]`, other members, or another default.
+"""Fails if a released field is missing or has another default, or if programs would get other versions of a message.
 
     tools/released/frozen.py [COMMIT]    COMMIT defaults to the one in tools/released/commit
 
@@ -18,29 +18,43 @@ import definitions
 from definitions import Struct
 
 HERE = Path(__file__).resolve().parent
-
-
-def versions(struct: Struct) -> list[str]:
-    if not struct.released:
-        return []
-    # The path of the response changes when a definition moves.
-    arguments = re.sub(r"\w+::", "", struct.released.arguments)
-    return [f"#[{struct.released.name}({arguments})]"]
-
-
-def members(struct: Struct) -> list[str]:
-    return ["{ " + ", ".join(sorted(field.name for field in struct.fields if not field.is_late)) + " }"]
+VERSIONS = 255  # The number of versions that a message can have.
 
 
 def defaults(struct: Struct) -> list[str]:
-    found = ((field.name, re.search(r"\.default\(.*?\)(?=\.|$)", field.spec)) for field in struct.fields)
+    found = ((name, re.search(r"\.default\(.*?\)(?=\.|$)", spec)) for name, spec in struct.fields.items())
     return [f"{name} with {default[0] if default else 'no .default(..)'}" for name, default in found]
 
 
+def versions(struct: Struct) -> list[str]:
+    return [f"version {version}" for version in struct.versions("versions")]
+
+
+def negotiated(struct: Struct) -> list[str]:
+    """Names the version that `call` and `send` prefer, as `MessageSchema::negotiated` computes it."""
+    if "Request" not in struct.arguments:
+        return []
+    first, unstable = struct.versions("versions")[0], struct.versions("unstable")
+    stable = (version for version in range(first, limit(struct) + 1) if version not in unstable)
+    return [f"`call` and `send` choose up to version {max(stable, default=first)}"]
+
+
+def passed(struct: Struct) -> list[str]:
+    """Names the versions that a gateway refuses. Unlike a connection, it passes the unstable ones up to the limit."""
+    if "Request" not in struct.arguments:
+        return []
+    return [f"a gateway refuses version {version}" for version in range(limit(struct) + 1, VERSIONS)]
+
+
+def limit(request: Struct) -> int:
+    return (request.versions("max_negotiated") or request.versions("versions"))[-1]
+
+
 RULES: dict[Callable[[Struct], list[str]], str] = {
-    versions: "Restore the released attribute, and put the new versions in `#[latest(..)]` after it.",
-    members: "Restore the released members. Declare a new field with `late` instead of `pub`.",
-    defaults: "A released field keeps its default. For another one, end the field and add a `late` field.",
+    defaults: "A released field stays, with its default. For another default, end the field and add a new one.",
+    versions: "A released version stays. If Kafka has dropped it, leave it out of `current`.",
+    negotiated: "Set `max_negotiated` in the request's `#[api(..)]`, so that connections keep their version.",
+    passed: "Set `max_negotiated` in the request's `#[api(..)]`, so that gateways pass no newer version.",
 }
 
 
@@ -60,19 +74,27 @@ def faults(released: list[Struct], today: list[Struct]) -> list[str]:
 
 def test_sample() -> None:
     """Checks that the comparison finds each kind of break, and accepts compatible changes."""
-    sample = """message! { #[api(1, Request, response = super::B, versions = 0..=1)]
-        pub struct A<'a> { pub x: i32 = since(0).default(-1).ignorable(), pub y: i8 = since(1), } }"""
+    sample = """message! { #[api(1, Request, response = super::B, versions = 0..=2, unstable = 2..=2)]
+        pub struct A<'a> { pub x: i32 = since(0).default(-1).ignorable(), pub y: i8 = since(1), } }
+        message! { #[api(1, Response, versions = 0..=1)] pub struct B<'a> {} }"""
     for old, new, expected in [
-        ("0..=1", "0..=2", [versions]),
-        (sample, "", [versions, members, defaults]),
-        ("pub y", "pub z: i8 = since(2), pub y", [members]),
-        ("pub y", "late y", [members]),
+        (sample, "", [defaults, versions, negotiated, passed]),
+        ("pub y: i8 = since(1),", "", [defaults]),
+        ("pub y", "pub z", [defaults]),
         ("(-1)", "(-2)", [defaults]),
         (".default(-1)", "", [defaults]),
         ("since(1)", "since(1).default(1)", [defaults]),
+        ("0..=1", "1..=1", [versions]),
+        ("0..=2", "0..=3", [negotiated, passed]),
+        (", unstable = 2..=2", "", [negotiated]),
+        ("2..=2", "2..=2, max_negotiated = 0", [negotiated]),
+        ("0..=2, unstable = 2..=2", "0..=3, unstable = 2..=3", [passed]),
+        ("0..=2, unstable = 2..=2", "0..=3, unstable = 2..=2, max_negotiated = 2", []),
+        ("0..=2, unstable = 2..=2", "0..=3, max_negotiated = 1", []),
+        ("0..=1", "0..=3, current = 1..=3", []),
         ("super::B, ", "B, // A comment.\n", []),
-        (")]", ")] #[latest(versions = 0..=2)]", []),
-        ("since(1),", "versions(1, 1), late z: i16 = since(2),", []),
+        ("pub y", "pub z: i8 = since(2), pub y", []),
+        ("since(1),", "versions(1, 1), pub y_v2: i16 = since(2),", []),
     ]:
         report = faults(definitions.parse(HERE, sample), definitions.parse(HERE, sample.replace(old, new)))
         if [rule for rule, advice in RULES.items() if advice in report] != expected:
@@ -89,7 +111,7 @@ def main() -> None:
         sys.exit("Found no definition in the release's src/api.")
     if report := faults(released, definitions.read(HERE.parent.parent)):
         sys.exit("\n".join(["Definitions in src/api differ between the release (-) and this checkout (+):", *report]))
-    print(f"All {len(released)} released structs keep their versions, members and defaults.")
+    print(f"All {len(released)} released structs keep their fields, defaults and negotiated versions.")
 
 
 if __name__ == "__main__":
