@@ -37,11 +37,11 @@ fuzz_target!(|input: &[u8]| {
     let number = block_on(store.open_store()).unwrap().synced_end;
     expected.push(push(&mut store, number));
     // This makes the journal grow, and the entries move.
-    block_on(store.save(1, &[1; MIRROR])).unwrap();
+    save(&mut store, 1, &[1; MIRROR]);
     drop(store);
     let mut store = FileStore::open(&path).unwrap();
     assert!(entries(&mut store) == expected);
-    assert_eq!(block_on(store.load(1, &mut [])).unwrap(), MIRROR);
+    assert_eq!(block_on(store.load_value(1, &mut [])).unwrap(), MIRROR);
 });
 
 fn format_2(path: &Path, count: u8) -> Vec<u8> {
@@ -52,7 +52,7 @@ fn format_2(path: &Path, count: u8) -> Vec<u8> {
         push(&mut store, number(index));
         if index % 5 == 0 {
             block_on(store.forget_before(number(index / 2), |_| true)).unwrap();
-            block_on(store.save(index as u8 % 3, &index.to_le_bytes())).unwrap();
+            save(&mut store, index as u16 % 3, &index.to_le_bytes());
         }
     }
     drop(store);
@@ -82,10 +82,16 @@ fn push(store: &mut FileStore, number: u64) -> Vec<u8> {
     entry
 }
 
+fn save(store: &mut FileStore, key: u16, value: &[u8]) {
+    block_on(store.save_deferred(key, value)).unwrap();
+    block_on(store.sync()).unwrap();
+}
+
 fn entries(store: &mut FileStore) -> Vec<Vec<u8>> {
     let mut entries = Vec::new();
-    let read = store.read(|entry| {
-        entries.push(entry.to_vec());
+    let read = store.read_from(0, |entry| {
+        // An empty entry stands for damage.
+        entries.extend((!entry.is_empty()).then(|| entry.to_vec()));
         ControlFlow::Continue(())
     });
     block_on(read).unwrap();

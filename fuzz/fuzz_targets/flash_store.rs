@@ -21,8 +21,12 @@ fuzz_target!(|input: &[u8]| {
         let mut store = open(&mut bytes);
         match step % 10 {
             0 => _ = block_on(store.push_numbered(number, |_| len)),
-            1 => _ = block_on(store.save(offset % 4, &[byte; 56][..len])),
-            2 => _ = block_on(store.forget(len)).and(block_on(store.sync())),
+            1 => _ = save(&mut store, (offset % 4).into(), &[byte; 56][..len]),
+            2 => {
+                let mut unneeded = 0..len;
+                _ = block_on(store.forget_before(0, |_| unneeded.next().is_none()));
+                _ = block_on(store.sync());
+            }
             3 => _ = block_on(store.compact_entries(|entry| entry.len() < len)),
             4 | 5 => bytes[at] ^= byte,
             6 => bytes[at..SIZE.min(at + len)].fill(0xff),
@@ -45,13 +49,13 @@ fuzz_target!(|input: &[u8]| {
     if let Err(Cause::Store(StoreFault::NewerFormat | StoreFault::RegionChanged)) =
         block_on(store.open_store())
     {
-        assert!(block_on(store.save(0, b"value")).is_err());
+        assert!(!save(&mut store, 0, b"value"));
         return assert!(is_forged || bytes == before);
     }
-    let is_saved = block_on(store.save(0, b"value")).is_ok();
-    let is_pushed = block_on(store.push(|entry| entry.len().min(60))).is_ok();
+    let is_saved = save(&mut store, 0, b"value");
+    let is_pushed = block_on(store.push_numbered(64, |entry| entry.len().min(60))).is_ok();
     let (mut store, mut value, mut is_found) = (open(&mut bytes), [0; 5], false);
-    _ = block_on(store.load(0, &mut value));
+    _ = block_on(store.load_value(0, &mut value));
     _ = block_on(store.read_from(0, |entry| {
         is_found |= entry.len() == 60;
         ControlFlow::Continue(())
@@ -59,6 +63,11 @@ fuzz_target!(|input: &[u8]| {
     // Headers with a valid checksum are trusted.
     assert!(is_forged || (value == *b"value") == is_saved && is_found == is_pushed);
 });
+
+/// Saves and syncs a value. Returns `true` if both succeed.
+fn save(store: &mut impl Store, key: u16, value: &[u8]) -> bool {
+    block_on(store.save_deferred(key, value)).is_ok() && block_on(store.sync()).is_ok()
+}
 
 fn open(bytes: &mut [u8]) -> FlashStore<Flash<'_, PAGE>, 128> {
     FlashStore::new(Flash(bytes), 0..SIZE as u32)

@@ -249,7 +249,7 @@ fn a_leader_is_visited_although_the_store_has_lost_its_next_record() {
             &[b"20.5", b"20.6"]
                 .map(|value| Record { partition: Some(partition), ..Record::new(value) }),
         );
-        disk.entries.remove(0);
+        disk.entries[0].clear();
         let mut memory: Memory<4096> = Memory::new();
         let (kafka, mut runner) =
             kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));

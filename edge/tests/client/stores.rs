@@ -12,15 +12,15 @@ use model::now;
 fn check_limits(mut store: impl Store) {
     let longest = store.longest();
     let mut buffer = vec![0; longest];
-    assert_eq!(now(store.load(1, &mut buffer)).unwrap(), 0);
-    now(store.save(1, &vec![7; longest])).unwrap();
-    assert!(now(store.save(1, &vec![8; longest + 1])).is_err());
-    assert_eq!(now(store.load(1, &mut buffer)).unwrap(), longest);
+    assert_eq!(now(store.load_value(1, &mut buffer)).unwrap(), 0);
+    now(store.save_deferred(1, &vec![7; longest])).unwrap();
+    assert!(now(store.save_deferred(1, &vec![8; longest + 1])).is_err());
+    assert_eq!(now(store.load_value(1, &mut buffer)).unwrap(), longest);
     assert!(buffer.iter().all(|byte| *byte == 7));
     // A value that does not fit is not read in part.
-    assert_eq!(now(store.load(1, &mut buffer[1..])).unwrap(), longest);
-    now(store.save(1, &[])).unwrap();
-    assert_eq!(now(store.load(1, &mut buffer)).unwrap(), 0);
+    assert_eq!(now(store.load_value(1, &mut buffer[1..])).unwrap(), longest);
+    now(store.save_deferred(1, &[])).unwrap();
+    assert_eq!(now(store.load_value(1, &mut buffer)).unwrap(), 0);
 
     let sizes = [0, longest, 3];
     for size in sizes {
@@ -28,7 +28,7 @@ fn check_limits(mut store: impl Store) {
             buffer[..size].fill(9);
             size
         };
-        now(store.push(fill)).unwrap();
+        now(store.push_numbered(0, fill)).unwrap();
     }
     for end in 1..=sizes.len() {
         let mut seen = Vec::new();
@@ -37,9 +37,9 @@ fn check_limits(mut store: impl Store) {
             seen.push(entry.len());
             if seen.len() == end { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         };
-        now(store.read(each)).unwrap();
+        now(store.read_from(0, each)).unwrap();
         assert_eq!(seen, sizes[..end]);
     }
-    now(store.forget(usize::MAX)).unwrap();
-    now(store.read(|_| panic!("all entries are forgotten"))).unwrap();
+    now(store.forget_before(1, |_| false)).unwrap();
+    now(store.read_from(0, |_| panic!("all entries are forgotten"))).unwrap();
 }

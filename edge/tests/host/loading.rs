@@ -16,38 +16,66 @@ impl Store for Slow {
 
     async fn open_store(&mut self) -> Result<StoreInfo, Cause> {
         let _ = self.1.recv();
-        Ok(StoreInfo::default())
+        self.0.open_store().await
     }
 
     fn longest(&self) -> usize {
         self.0.longest()
     }
 
-    async fn push(
-        &mut self,
-        fill: impl FnOnce(&mut [u8]) -> usize,
-    ) -> Result<(), StoreError<io::Error>> {
-        self.0.push(fill).await
+    fn cause_of(&self, error: &io::Error) -> Cause {
+        self.0.cause_of(error)
     }
 
-    async fn sync(&mut self) -> io::Result<()> {
+    async fn push_numbered(
+        &mut self,
+        number: u64,
+        fill: impl FnOnce(&mut [u8]) -> usize,
+    ) -> Result<(), StoreError<io::Error>> {
+        self.0.push_numbered(number, fill).await
+    }
+
+    async fn sync(&mut self) -> Result<(), io::Error> {
         self.0.sync().await
     }
 
-    async fn read(&mut self, each: impl FnMut(&[u8]) -> ControlFlow<()>) -> io::Result<()> {
-        self.0.read(each).await
+    async fn read_from(
+        &mut self,
+        number: u64,
+        each: impl FnMut(&[u8]) -> ControlFlow<()>,
+    ) -> Result<(), io::Error> {
+        self.0.read_from(number, each).await
     }
 
-    async fn forget(&mut self, count: usize) -> io::Result<()> {
-        self.0.forget(count).await
+    async fn forget_before(
+        &mut self,
+        number: u64,
+        is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), io::Error> {
+        self.0.forget_before(number, is_needed).await
     }
 
-    async fn save(&mut self, key: u8, value: &[u8]) -> io::Result<()> {
-        self.0.save(key, value).await
+    async fn compact_entries(
+        &mut self,
+        is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), io::Error> {
+        self.0.compact_entries(is_needed).await
     }
 
-    async fn load(&mut self, key: u8, value: &mut [u8]) -> io::Result<usize> {
-        self.0.load(key, value).await
+    fn is_nearly_full(&self) -> bool {
+        self.0.is_nearly_full()
+    }
+
+    async fn reserve_values(&mut self, needed: usize, wanted: usize) -> Result<usize, io::Error> {
+        self.0.reserve_values(needed, wanted).await
+    }
+
+    async fn save_deferred(&mut self, key: u16, value: &[u8]) -> Result<(), StoreError<io::Error>> {
+        self.0.save_deferred(key, value).await
+    }
+
+    async fn load_value(&mut self, key: u16, value: &mut [u8]) -> Result<usize, io::Error> {
+        self.0.load_value(key, value).await
     }
 }
 

@@ -56,6 +56,12 @@ fn save_deferred(store: &mut FileStore, key: u16, value: &[u8]) -> io::Result<()
     })
 }
 
+/// Saves and syncs a value.
+fn save(store: &mut FileStore, key: u16, value: &[u8]) {
+    save_deferred(store, key, value).unwrap();
+    now(store.sync()).unwrap();
+}
+
 /// Returns the numbers of the entries from `first` on, with `None` for damage.
 fn read(store: &mut FileStore, first: u64) -> io::Result<Vec<Option<u64>>> {
     let mut numbers = Vec::new();

@@ -52,7 +52,7 @@ fn a_full_store_drops_a_record() {
 #[test]
 fn a_store_loses_a_record() {
     let (site, values) = (Site::new("a", &[("t", 1)]), numbered("a", 0..200));
-    let mut rig = Rig::start(&site, Tracked::new(400, true));
+    let mut rig = Rig::start(&site, Tracked::new(400));
     let tickets = rig.send("t", &values);
     assert!(rig.store.disk.lose(&values[190]));
     rig.flush();

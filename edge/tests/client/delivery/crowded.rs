@@ -17,7 +17,7 @@ fn site_with(topics: &[String], partitions: i32, consumed: i32) -> Site {
 }
 
 #[test]
-fn a_minimal_store_has_waiting_records_of_127_topics() {
+fn a_store_with_512_keys_has_waiting_records_of_127_topics() {
     let topics = numbered("t", 0..127);
     let site = site_with(&topics, 1, 1);
     let start = |disk| Rig::unloaded::<65_536, 127, 0>(&site, disk, OPTIONS);
@@ -29,11 +29,11 @@ fn a_minimal_store_has_waiting_records_of_127_topics() {
 }
 
 #[test]
-fn a_minimal_store_of_format_1_migrates_with_all_keys_in_use() {
+fn a_store_of_format_1_migrates_with_all_keys_in_use() {
     let (topics, mut disk) = (numbered("t", 0..127), Disk::with_room(200));
     let site = site_with(&topics, 1, 128);
     for (topic, key) in topics.iter().zip(1..) {
-        disk.values.insert(key, value(topic, 0, 1, [0, 0, -1]));
+        disk.values.insert(key.into(), value(topic, 0, 1, [0, 0, -1]));
         disk.entries.push(entry(key, 0, topic));
     }
     disk.synced = topics.len();
@@ -56,7 +56,7 @@ fn a_backlog_is_not_read_once_for_each_topic() {
     let topics = numbered("t", 0..40);
     let site = site_with(&topics, 1, 1);
     let start = |store| Rig::unloaded::<65_536, 40, 0>(&site, store, OPTIONS);
-    let mut rig = start(Tracked::new(200, true));
+    let mut rig = start(Tracked::new(200));
     rig.go_offline();
     topics.chunks(1).cycle().take(120).for_each(|topic| _ = rig.send(&topic[0], topic));
     let mut rig = start(rig.store.image());

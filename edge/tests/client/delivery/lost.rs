@@ -19,15 +19,13 @@ struct Case<'c> {
     batch: Option<Effect>,
     /// `true` if the entries disappear while the power is off.
     is_at_rest: bool,
-    /// `true` if the store reports the number of its newest entry.
-    reports_end: bool,
 }
 
 impl Case<'_> {
     fn run(self) {
         println!("{self:?}");
         let (site, values) = (Site::new("a", &[("t", 1)]), numbered("a", 0..self.backlog));
-        let mut rig = Rig::start(&site, Tracked::new(2 * LONG, self.reports_end));
+        let mut rig = Rig::start(&site, Tracked::new(2 * LONG));
         rig.deliver("t", &numbered("first", 0..3));
         let mut tickets = rig.send("t", &values);
         if let Some(effect) = self.batch {
@@ -60,12 +58,7 @@ impl Case<'_> {
                 "{index} is refused"
             );
         }
-        // Without the store's help, a newest entry that is gone looks like one that was never written.
-        if self.is_at_rest && !self.reports_end && self.removed.contains(&(self.backlog - 1)) {
-            missing.clear();
-        } else {
-            assert_eq!(status.taken, self.backlog as u64 + 6);
-        }
+        assert_eq!(status.taken, self.backlog as u64 + 6);
         assert!(
             (missing.len()..=self.removed.len()).contains(&(status.lost as usize)),
             "{missing:?}: {status:?}"
@@ -81,8 +74,8 @@ impl Case<'_> {
 }
 
 fn lose(backlog: usize, removed: &[usize], batch: Option<Effect>) {
-    for (is_at_rest, reports_end) in [(true, true), (true, false), (false, false)] {
-        Case { backlog, removed, batch, is_at_rest, reports_end }.run();
+    for is_at_rest in [true, false] {
+        Case { backlog, removed, batch, is_at_rest }.run();
     }
 }
 
@@ -154,12 +147,10 @@ fn a_newer_record_does_not_take_the_place_of_one_that_a_batch_has_lost() {
 #[test]
 fn a_batch_can_lose_an_entry_between_the_start_and_the_first_connection() {
     let values = numbered("a", 0..LONG);
-    for (effect, reports_end) in
-        [(RESPONSE_LOST, false), (REQUEST_LOST, false), (RESPONSE_LOST, true), (REQUEST_LOST, true)]
-    {
-        println!("{effect:?}, reports the end: {reports_end}");
+    for effect in [RESPONSE_LOST, REQUEST_LOST] {
+        println!("{effect:?}");
         let site = Site::new("a", &[("t", 1)]);
-        let mut rig = Rig::start(&site, Tracked::new(LONG, reports_end));
+        let mut rig = Rig::start(&site, Tracked::new(LONG));
         rig.send("t", &values[..5]);
         rig.interrupt_batch(effect);
         rig.send("t", &values[5..]);
@@ -174,7 +165,7 @@ fn a_batch_can_lose_an_entry_between_the_start_and_the_first_connection() {
 #[test]
 fn a_record_that_is_lost_before_the_first_connection_is_never_reported_as_delivered() {
     let (site, values) = (Site::new("a", &[("t", 1)]), numbered("a", 0..LONG));
-    let mut rig = Rig::start(&site, Tracked::new(LONG, false));
+    let mut rig = Rig::start(&site, Tracked::new(LONG));
     rig.go_offline();
     let ticket = rig.send("t", &values)[2];
     assert!(rig.store.disk.lose(&values[2]));
@@ -187,25 +178,22 @@ fn a_record_that_is_lost_before_the_first_connection_is_never_reported_as_delive
 
 #[test]
 fn an_entry_of_an_earlier_run_takes_no_intact_records_with_it() {
-    for reports_end in [false, true] {
-        println!("reports the end: {reports_end}");
-        let [old, new] = ["old", "new"].map(|id| Site::new(id, &[("t", 3)]));
-        let mut values = numbered("a", 0..20);
-        let mut rig = Rig::unloaded::<4_096, 1, 0>(&old, Tracked::new(LONG, reports_end), OPTIONS);
-        rig.send("t", &values[..5]);
-        rig.interrupt_batch(REQUEST_LOST);
-        rig.send("t", &values[5..]);
-        // With one slot, the client has to stop reading at this record.
-        let partition = Some((java_partition(KEY, 3) + 1) % 3);
-        rig.send_record("t", Record { partition, ..Record::new(b"elsewhere") });
-        rig.keep();
+    let [old, new] = ["old", "new"].map(|id| Site::new(id, &[("t", 3)]));
+    let mut values = numbered("a", 0..20);
+    let mut rig = Rig::unloaded::<4_096, 1, 0>(&old, Tracked::new(LONG), OPTIONS);
+    rig.send("t", &values[..5]);
+    rig.interrupt_batch(REQUEST_LOST);
+    rig.send("t", &values[5..]);
+    // With one slot, the client has to stop reading at this record.
+    let partition = Some((java_partition(KEY, 3) + 1) % 3);
+    rig.send_record("t", Record { partition, ..Record::new(b"elsewhere") });
+    rig.keep();
 
-        // On another cluster, the records of the batch keep their partition, but not their sequence numbers.
-        let mut rig = Rig::unloaded::<4_096, 1, 0>(&new, rig.store.image(), OPTIONS);
-        rig.keep();
-        assert!(rig.store.disk.lose(&values.remove(2)));
-        let status = rig.flush();
-        assert_values(&new.values("t", "a"), &values);
-        assert_eq!(status.lost, 1);
-    }
+    // On another cluster, the records of the batch keep their partition, but not their sequence numbers.
+    let mut rig = Rig::unloaded::<4_096, 1, 0>(&new, rig.store.image(), OPTIONS);
+    rig.keep();
+    assert!(rig.store.disk.lose(&values.remove(2)));
+    let status = rig.flush();
+    assert_values(&new.values("t", "a"), &values);
+    assert_eq!(status.lost, 1);
 }

@@ -97,14 +97,14 @@ impl World {
     }
 
     fn live(mut self) -> Outcome {
-        let mut store = Tracked::new(self.random.usize(20..100), true);
+        let mut store = Tracked::new(self.random.usize(20..100));
         let is_small = self.random.bool();
         println!("small memory: {is_small}, room for {} entries", store.disk.room);
         self.apply(Event::ReplaceCluster, &mut store);
         for _ in 1..RUNS {
             store.disk.power.set(self.random.u32(..150));
             self.run(&mut store, is_small, false);
-            store.restart(&mut self.random);
+            store.disk.restart(&mut self.random);
             self.site().cluster.advance(Duration::from_secs(1));
             if let Some(event) = self.random.choice(self.events.clone()) {
                 self.apply(event, &mut store);

@@ -6,36 +6,23 @@ use std::ops::ControlFlow;
 use std::rc::Rc;
 use test_support::disk::{Disk, PowerLost};
 
-/// A [`Disk`] that counts its calls, and can report [`StoreInfo::synced_end`].
+/// A [`Disk`] that counts its calls.
 #[derive(Default)]
 pub(crate) struct Tracked {
     pub(crate) disk: Disk,
     pub(crate) calls: Rc<Calls>,
     /// The number of polls that a read takes besides.
     pub(crate) read_delay: u32,
-    pushed_end: u64,
-    /// `None` for a store that does not know the numbers of its entries.
-    synced_end: Option<u64>,
 }
 
 impl Tracked {
-    pub(crate) fn new(room: usize, reports_end: bool) -> Self {
-        Self {
-            disk: Disk::with_room(room),
-            synced_end: reports_end.then_some(0),
-            ..Self::default()
-        }
+    pub(crate) fn new(room: usize) -> Self {
+        Self { disk: Disk::with_room(room), ..Self::default() }
     }
 
     /// Returns what a device finds after a power cut.
     pub(crate) fn image(&self) -> Self {
-        Self { disk: self.disk.image(), synced_end: self.synced_end, ..Self::default() }
-    }
-
-    /// Cuts the power, which a random number of unsynced entries survive.
-    pub(crate) fn restart(&mut self, random: &mut fastrand::Rng) {
-        self.disk.restart(random);
-        self.pushed_end = 0;
+        Self { disk: self.disk.image(), ..Self::default() }
     }
 }
 
@@ -58,21 +45,16 @@ impl Calls {
 impl Store for Tracked {
     type Error = PowerLost;
 
+    async fn open_store(&mut self) -> Result<StoreInfo, Cause> {
+        self.disk.open_store().await
+    }
+
     fn longest(&self) -> usize {
         self.disk.longest()
     }
 
-    async fn open_store(&mut self) -> Result<StoreInfo, Cause> {
-        let mut info = StoreInfo::default();
-        info.synced_end = self.synced_end.unwrap_or(0);
-        Ok(info)
-    }
-
-    async fn push(
-        &mut self,
-        fill: impl FnOnce(&mut [u8]) -> usize,
-    ) -> Result<(), StoreError<PowerLost>> {
-        self.calls.track(self.disk.push(fill)).await
+    fn cause_of(&self, error: &PowerLost) -> Cause {
+        self.disk.cause_of(error)
     }
 
     async fn push_numbered(
@@ -80,35 +62,54 @@ impl Store for Tracked {
         number: u64,
         fill: impl FnOnce(&mut [u8]) -> usize,
     ) -> Result<(), StoreError<PowerLost>> {
-        self.push(fill).await?;
-        self.pushed_end = number + 1;
-        Ok(())
+        self.calls.track(self.disk.push_numbered(number, fill)).await
     }
 
     async fn sync(&mut self) -> Result<(), PowerLost> {
-        self.calls.track(self.disk.sync()).await?;
-        self.synced_end = self.synced_end.map(|end| end.max(self.pushed_end));
-        Ok(())
+        self.calls.track(self.disk.sync()).await
     }
 
-    async fn read(&mut self, each: impl FnMut(&[u8]) -> ControlFlow<()>) -> Result<(), PowerLost> {
+    async fn read_from(
+        &mut self,
+        number: u64,
+        each: impl FnMut(&[u8]) -> ControlFlow<()>,
+    ) -> Result<(), PowerLost> {
         self.calls.reads.set(self.calls.reads.get() + 1);
         for _ in 0..self.read_delay {
             embassy_futures::yield_now().await;
         }
-        self.calls.track(self.disk.read(each)).await
+        self.calls.track(self.disk.read_from(number, each)).await
     }
 
-    async fn forget(&mut self, count: usize) -> Result<(), PowerLost> {
-        self.calls.track(self.disk.forget(count)).await
+    async fn forget_before(
+        &mut self,
+        number: u64,
+        is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), PowerLost> {
+        self.calls.track(self.disk.forget_before(number, is_needed)).await
     }
 
-    async fn save(&mut self, key: u8, value: &[u8]) -> Result<(), PowerLost> {
-        self.calls.track(self.disk.save(key, value)).await
+    async fn compact_entries(
+        &mut self,
+        is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), PowerLost> {
+        self.disk.compact_entries(is_needed).await
     }
 
-    async fn load(&mut self, key: u8, value: &mut [u8]) -> Result<usize, PowerLost> {
-        self.calls.track(self.disk.load(key, value)).await
+    fn is_nearly_full(&self) -> bool {
+        self.disk.is_nearly_full()
+    }
+
+    async fn reserve_values(&mut self, needed: usize, wanted: usize) -> Result<usize, PowerLost> {
+        self.disk.reserve_values(needed, wanted).await
+    }
+
+    async fn save_deferred(&mut self, key: u16, value: &[u8]) -> Result<(), StoreError<PowerLost>> {
+        self.calls.track(self.disk.save_deferred(key, value)).await
+    }
+
+    async fn load_value(&mut self, key: u16, value: &mut [u8]) -> Result<usize, PowerLost> {
+        self.calls.track(self.disk.load_value(key, value)).await
     }
 }
 

@@ -80,9 +80,27 @@ pub(crate) fn forget_before(store: &mut impl Store, number: u64) {
     now(store.forget_before(number, |entry| number_of(entry) >= number)).unwrap();
 }
 
+/// Forgets the `count` oldest entries, without the help of their numbers.
+pub(crate) async fn forget<S: Store>(store: &mut S, count: usize) -> Result<(), S::Error> {
+    let mut unneeded = 0..count;
+    store.forget_before(0, |_| unneeded.next().is_none()).await
+}
+
+/// Saves and syncs a value. A store in flash never reports that it is full for one.
+pub(crate) async fn try_save<S: Store>(
+    store: &mut S,
+    key: u16,
+    value: &[u8],
+) -> Result<(), S::Error> {
+    match store.save_deferred(key, value).await {
+        Ok(()) => store.sync().await,
+        Err(StoreError::Device(error)) => Err(error),
+        Err(StoreError::Full) => panic!("no room for the value {key}"),
+    }
+}
+
 pub(crate) fn save(store: &mut impl Store, key: u16, value: &[u8]) {
-    now(store.save_deferred(key, value)).unwrap();
-    now(store.sync()).unwrap();
+    now(try_save(store, key, value)).unwrap();
 }
 
 pub(crate) fn load(store: &mut impl Store, key: u16) -> Vec<u8> {

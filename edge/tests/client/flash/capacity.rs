@@ -1,37 +1,37 @@
 //! Sizes, numbers, full stores and compaction, on flash without faults.
 
 use super::calls::{
-    fill, filler, forget_before, load, now, number_of, numbers, push, read_from, save,
+    fill, forget, forget_before, load, now, number_of, numbers, push, read_from, save, try_save,
 };
 use kafka_edge::{Cause, FlashError, FlashStore, Store, StoreFault};
 use std::ops::ControlFlow;
 use test_support::chip::Flash;
 
 #[test]
-fn the_required_methods_take_all_sizes() {
+fn entries_and_values_can_have_all_sizes() {
     fn check<const W: usize, const P: usize, const N: usize>(longest: usize) {
-        let mut store = FlashStore::<_, N>::new(Flash::<W, P>::foreign(5), 0..5 * P as u32);
+        let store = &mut FlashStore::<_, N>::new(Flash::<W, P>::foreign(5), 0..5 * P as u32);
         assert_eq!(store.longest(), longest);
         let mut buffer = vec![0; longest];
         for byte in 0..5 {
-            now(store.save(1, &vec![byte; longest])).unwrap();
-            assert_eq!(now(store.load(1, &mut buffer)), Ok(longest));
+            now(try_save(store, 1, &vec![byte; longest])).unwrap();
+            assert_eq!(now(store.load_value(1, &mut buffer)), Ok(longest));
             assert_eq!(buffer, vec![byte; longest]);
         }
-        assert_eq!(now(store.save(1, &vec![8; longest + 1])), Err(FlashError::Buffer));
-        assert_eq!(now(store.load(1, &mut buffer[1..])), Ok(longest));
-        now(store.save(1, &[])).unwrap();
-        assert_eq!(now(store.load(1, &mut buffer)), Ok(0));
+        assert_eq!(now(try_save(store, 1, &vec![8; longest + 1])), Err(FlashError::Buffer));
+        assert_eq!(now(store.load_value(1, &mut buffer[1..])), Ok(longest));
+        now(try_save(store, 1, &[])).unwrap();
+        assert_eq!(now(store.load_value(1, &mut buffer)), Ok(0));
         let (sizes, mut seen) = ([0, longest, 3], Vec::new());
-        sizes.iter().for_each(|size| now(store.push(|_| *size)).unwrap());
+        sizes.iter().for_each(|size| now(store.push_numbered(0, |_| *size)).unwrap());
         let each = |entry: &[u8]| {
             seen.push(entry.len());
             ControlFlow::Continue(())
         };
-        now(store.read(each)).unwrap();
+        now(store.read_from(0, each)).unwrap();
         assert_eq!(seen, sizes);
-        now(store.forget(usize::MAX)).unwrap();
-        now(store.read(|_| panic!("all entries are forgotten"))).unwrap();
+        now(forget(store, usize::MAX)).unwrap();
+        now(store.read_from(0, |_| panic!("all entries are forgotten"))).unwrap();
     }
     check::<1, 128, 64>(55);
     check::<4, 4096, 256>(247);
@@ -47,15 +47,15 @@ fn a_value_has_to_fit_in_one_page() {
     let mut buffer = [0; 942];
     for byte in 0..5 {
         save(store, 1, &[byte; 942]);
-        assert_eq!((now(store.load(1, &mut buffer)), buffer), (Ok(942), [byte; 942]));
+        assert_eq!((now(store.load_value(1, &mut buffer)), buffer), (Ok(942), [byte; 942]));
     }
-    assert_eq!(now(store.save(1, &[8; 943])), Err(FlashError::Buffer));
+    assert_eq!(now(try_save(store, 1, &[8; 943])), Err(FlashError::Buffer));
 }
 
 #[test]
 fn a_smaller_buffer_is_an_error() {
     let flash = Flash::<4, 512>::foreign(4);
-    now(flash.boot().push(|_| 200)).unwrap();
+    now(flash.boot().push_numbered(0, |_| 200)).unwrap();
     let mut store = FlashStore::<_, 64>::new(flash, 0..2048);
     let error = now(read_from(&mut store, 0)).unwrap_err();
     assert_eq!(store.cause_of(&error), Cause::Store(StoreFault::BufferTooSmall));
@@ -66,8 +66,11 @@ fn a_full_store_has_room_once_its_oldest_page_is_forgotten() {
     let store = &mut Flash::<4, 1024>::foreign(6).boot();
     // Eight entries fit in a page.
     for (forgotten, room) in [(0, 32), (7, 0), (1, 8), (32, 32), (9, 8)] {
-        now(store.forget(forgotten)).unwrap();
-        assert_eq!((0..99).take_while(|_| now(store.push(|_| 100)).is_ok()).count(), room);
+        now(forget(store, forgotten)).unwrap();
+        assert_eq!(
+            (0..99).take_while(|_| now(store.push_numbered(0, |_| 100)).is_ok()).count(),
+            room
+        );
     }
 }
 
@@ -112,10 +115,10 @@ fn too_many_values_are_refused_and_leave_room_for_entries() {
     let store = &mut flash.boot();
     now(store.reserve_values(0, 26 * 64)).unwrap();
     (0..2).for_each(|key| save(store, key, &[1; 40]));
-    let error = now(store.save(2, &[1; 40])).unwrap_err();
+    let error = now(try_save(store, 2, &[1; 40])).unwrap_err();
     assert_eq!(store.cause_of(&error), Cause::Store(StoreFault::NoRoomForValues));
     let changes = flash.chip().changes;
-    assert_eq!(now(store.save(2, &[1; 40])), Err(FlashError::Values));
+    assert_eq!(now(try_save(store, 2, &[1; 40])), Err(FlashError::Values));
     assert_eq!(flash.chip().changes, changes);
     for number in 0..20 {
         assert!(push(store, number));
@@ -162,15 +165,4 @@ fn numbers_can_repeat_and_jump() {
             assert_eq!(numbers(store), rest);
         }
     }
-}
-
-#[test]
-fn an_entry_without_a_number_has_that_of_the_one_before() {
-    let store = &mut Flash::<4, 512>::foreign(4).boot();
-    now(store.push(filler(100))).unwrap();
-    assert_eq!(now(store.open_store()).unwrap().synced_end, 0);
-    assert!(push(store, 5));
-    now(store.push(filler(101))).unwrap();
-    assert_eq!(now(read_from(store, 5)).unwrap(), [Some(5), Some(101)]);
-    assert_eq!(now(read_from(store, 6)).unwrap(), []);
 }

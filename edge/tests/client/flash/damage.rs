@@ -1,6 +1,6 @@
 //! Bits that are stuck, and bytes that change after they were written.
 
-use super::calls::{entry, load, now, number_of, numbers, push_all, read_from, save};
+use super::calls::{entry, load, now, number_of, numbers, push_all, read_from, save, try_save};
 use super::oracle::Oracle;
 use super::seeds;
 use kafka_edge::{Cause, Store, StoreFault};
@@ -140,7 +140,7 @@ fn a_stuck_bit_that_spoils_a_compaction_does_not_cost_the_page() {
     flash.chip().stuck.push((3 * 256 + 60, 1, 0));
     let store = &mut flash.boot();
     for byte in [1, 0, 1, 0, 2, 2] {
-        now(store.push(|out| {
+        now(store.push_numbered(0, |out| {
             out.fill(byte);
             90
         }))
@@ -174,7 +174,7 @@ fn worn_out_flash_is_named_and_stays_readable() {
     push_all(store, 0..3);
     save(store, 0, &[1; 150]);
     flash.chip().stuck = (0..6).map(|page| (page * 256, 0xff, 0)).collect();
-    let error = now(store.save(0, &[2; 150])).unwrap_err();
+    let error = now(try_save(store, 0, &[2; 150])).unwrap_err();
     assert_eq!(store.cause_of(&error), Cause::Store(StoreFault::WornOut));
     let store = &mut flash.boot();
     assert_eq!((numbers(store), load(store, 0)), (vec![0, 1, 2], vec![1; 150]));

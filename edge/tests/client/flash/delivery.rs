@@ -1,9 +1,9 @@
 //! The client on faulty flash, with a simulated cluster.
 
-use super::calls::{attempt, now};
+use super::calls::{attempt, now, try_save};
 use super::migration::write_page;
 use super::seeds;
-use kafka_edge::{FlashStore, Memory, Options, Promise, Record, Store};
+use kafka_edge::{FlashStore, Memory, Options, Promise, Record};
 use kafka_sim::{Cluster, Settings};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -193,7 +193,7 @@ fn another_page_frees_an_upgrade_that_has_run_out_of_room() {
             Sensor::new(&flash).wake(&[], false);
         }
         flash.chip().fault = None;
-        stuck += usize::from(now(flash.fork().boot().save(200, b"probe")).is_err());
+        stuck += usize::from(now(try_save(&mut flash.fork().boot(), 200, b"probe")).is_err());
         upgrade(&Flash::with([&flash.chip().bytes[..], &[0xff; 512]].concat()), readings);
     }
     assert!(stuck > 0);

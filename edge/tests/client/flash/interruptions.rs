@@ -1,6 +1,6 @@
 //! Power cuts, dropped futures and errors of the driver.
 
-use super::calls::{attempt, filler, load, now, numbers, push_all, read_from, save};
+use super::calls::{attempt, filler, load, now, numbers, push_all, read_from, save, try_save};
 use super::oracle::Oracle;
 use super::seeds;
 use kafka_edge::{Cause, Store};
@@ -64,9 +64,9 @@ fn the_first_write_to_blank_flash_can_be_interrupted_twice() {
     for seed in seeds() {
         for fault in INTERRUPTIONS {
             Flash::<1, 128>::blank(4).at_every_operation(fault, seed, |flash| {
-                _ = attempt(flash.boot().save(0, b"first"));
+                _ = attempt(try_save(&mut flash.boot(), 0, b"first"));
                 flash.at_every_operation(fault, seed, |flash| {
-                    _ = attempt(flash.boot().save(0, b"first"));
+                    _ = attempt(try_save(&mut flash.boot(), 0, b"first"));
                     let flash = flash.fork();
                     flash.chip().fault = None;
                     save(&mut flash.boot(), 0, b"second");
@@ -113,7 +113,7 @@ fn a_chip_that_cannot_be_read_is_not_formatted() {
     flash.chip().unreadable = (0..1024).step_by(8).collect();
     let store = &mut flash.boot();
     assert_eq!(now(store.open_store()), Err(Cause::StoreFailed));
-    assert!(now(store.save(0, b"value")).is_err());
+    assert!(now(try_save(store, 0, b"value")).is_err());
     flash.chip().unreadable.clear();
     assert_eq!(numbers(store), [0, 1, 2, 3, 4]);
 }
@@ -124,9 +124,9 @@ fn a_chip_that_stays_busy_is_an_error() {
     let store = &mut flash.boot();
     push_all(store, 0..2);
     flash.chip().fault = Some((Fault::Busy(0xff), 0));
-    assert!(attempt(store.save(0, b"value")).is_none());
+    assert!(attempt(try_save(store, 0, b"value")).is_none());
     flash.chip().busy.0 = 20_000;
-    assert!(now(store.save(0, b"value")).is_err());
+    assert!(now(try_save(store, 0, b"value")).is_err());
     assert_eq!(numbers(store), [0, 1]);
 }
 
@@ -138,6 +138,6 @@ fn a_store_that_seemed_blank_is_not_overwritten() {
     let store = &mut flash.boot();
     assert_eq!(now(store.open_store()).unwrap().synced_end, 0);
     flash.chip().busy.0 = 0;
-    (0..2).for_each(|_| assert!(now(store.push(filler(0))).is_err()));
+    (0..2).for_each(|_| assert!(now(store.push_numbered(0, filler(0))).is_err()));
     assert_eq!(now(store.open_store()).unwrap().synced_end, 2);
 }

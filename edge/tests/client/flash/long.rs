@@ -1,6 +1,6 @@
 //! Entries that fit in a page of format 1, but not in one of format 2.
 
-use super::calls::{attempt, now};
+use super::calls::{attempt, forget, now};
 use super::seeds;
 use kafka_edge::{FlashStore, Store, StoreError};
 use std::ops::ControlFlow;
@@ -43,7 +43,7 @@ async fn step<S: Store>(store: &mut S, oldest: &mut u8, next: &mut u8) -> Result
                 store.forget_before((*oldest).into(), |_| true).await?;
             } else {
                 let count = read(store, 0).await?.partition_point(|number| number < oldest);
-                store.forget(count).await?;
+                forget(store, count).await?;
             }
         }
     }

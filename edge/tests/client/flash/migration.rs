@@ -1,6 +1,6 @@
 //! Stores of format 1. `tests/released` has the images that the release itself wrote.
 
-use super::calls::{attempt, entry, fill, load, now, numbers, push, save};
+use super::calls::{attempt, entry, fill, forget, load, now, numbers, push, save, try_save};
 use super::oracle::Oracle;
 use super::seeds;
 use crc::{CRC_32_ISCSI, Crc};
@@ -70,7 +70,7 @@ fn a_full_store_saves_values_while_it_drains() {
     for first in entries.clone() {
         (0..10).for_each(|byte| save(store, 1, &[byte; 40]));
         assert_eq!(numbers(store), Vec::from_iter(first..entries.end));
-        now(store.forget(1)).unwrap();
+        now(forget(store, 1)).unwrap();
     }
     assert!(fill(store, entries.end) > entries.end + 16);
     assert_eq!(load(store, 0), b"new");
@@ -91,7 +91,7 @@ fn pages_that_are_too_full_for_format_2_stay_readable() {
         seen.extend_from_slice(entry);
         ControlFlow::Continue(())
     };
-    now(flash.boot().read(each)).unwrap();
+    now(flash.boot().read_from(0, each)).unwrap();
     assert_eq!(seen, [7; 234]);
 }
 
@@ -107,7 +107,7 @@ fn a_full_store_saves_a_full_page_of_values() {
     for (seed, fault) in seeds().flat_map(|seed| INTERRUPTIONS.map(|fault| (seed, fault))) {
         crowded().at_every_operation(fault, seed, |flash| {
             for byte in 1..7 {
-                if attempt(flash.boot().save(0, &[byte; 51])) != Some(Ok(())) {
+                if attempt(try_save(&mut flash.boot(), 0, &[byte; 51])) != Some(Ok(())) {
                     assert!(
                         [vec![byte - 1; 51], vec![byte; 51]].contains(&load(&mut flash.boot(), 0))
                     );
@@ -129,9 +129,9 @@ fn further_values_borrow_the_spare_of_a_full_store() {
     let flash = crowded();
     (0..3).for_each(|byte| save(&mut flash.boot(), 4, &[byte; 51]));
     let store = &mut flash.boot();
-    assert_eq!(now(store.save(4, &[3; 51])), Err(FlashError::Values));
+    assert_eq!(now(try_save(store, 4, &[3; 51])), Err(FlashError::Values));
     assert_eq!(numbers(store), Vec::from_iter(15..27));
-    now(store.forget(6)).unwrap();
+    now(forget(store, 6)).unwrap();
     (3..20).for_each(|byte| save(store, 4, &[byte; 51]));
     assert_eq!([3, 4].map(|key| load(&mut flash.boot(), key)), [[3; 51], [19; 51]]);
 }

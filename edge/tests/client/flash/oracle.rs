@@ -1,6 +1,6 @@
 //! A caller that makes random calls, and knows what its store must contain.
 
-use super::calls::{attempt, entry, filler, number_of, read_from};
+use super::calls::{attempt, entry, filler, forget, number_of, read_from};
 use kafka_edge::{FlashStore, Store, StoreError};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -95,12 +95,12 @@ impl<const W: usize, const P: usize> Oracle<W, P> {
 
     fn forget(&mut self, store: &mut Subject<W, P>, number: u64) -> Result<(), Reset> {
         self.needed = self.needed.split_off(&number);
-        if number >= self.legacy_end && self.random.bool() {
+        if number >= self.legacy_end.max(1) && self.random.bool() {
             return self.call(async || store.forget_before(number, |_| false).await);
         }
         let seen = self.call(async || read_from(store, 0).await)?;
         let count = seen.iter().flatten().filter(|seen| **seen < number).count();
-        self.call(async || store.forget(count).await)
+        self.call(async || forget(store, count).await)
     }
 
     fn compact(&mut self, store: &mut Subject<W, P>) -> Result<(), Reset> {

@@ -1,6 +1,6 @@
 //! Regions that hold something else than a whole store of a known format.
 
-use super::calls::{fill, filler, load, now, numbers, push_all, read_from, save};
+use super::calls::{fill, filler, forget, load, now, numbers, push_all, read_from, save, try_save};
 use super::migration::legacy;
 use kafka_edge::{Cause, Store, StoreFault};
 use std::ops::Range;
@@ -32,12 +32,12 @@ fn assert_refused<const W: usize, const P: usize>(
 ) {
     let _context = Context(format!("pages {pages:?}"));
     let store = &mut flash.boot_in(pages);
-    assert!(now(store.push(filler(0))).is_err());
+    assert!(now(store.push_numbered(0, filler(0))).is_err());
     let errors = [
-        now(store.save(0, b"value")).unwrap_err(),
-        now(store.load(0, &mut [])).unwrap_err(),
+        now(try_save(store, 0, b"value")).unwrap_err(),
+        now(store.load_value(0, &mut [])).unwrap_err(),
         now(store.sync()).unwrap_err(),
-        now(store.forget(1)).unwrap_err(),
+        now(forget(store, 1)).unwrap_err(),
         now(store.compact_entries(|_| false)).unwrap_err(),
         now(read_from(store, 0)).unwrap_err(),
     ];

@@ -1,6 +1,6 @@
 //! A chip that does not respond for a while: reads give zeros or ones, and writes and erases are ignored, without an error.
 
-use super::calls::{filler, load, now, numbers, push_all, save};
+use super::calls::{filler, load, now, numbers, push_all, save, try_save};
 use super::delivery::Sensor;
 use super::migration::legacy;
 use super::oracle::Oracle;
@@ -115,7 +115,7 @@ fn a_store_that_seemed_blank_survives_writes_during_the_silence() {
         flash.chip().silence = Some(Silence { after: 0, len: usize::MAX, level });
         let store = &mut flash.boot();
         for _ in 0..3 {
-            let error = now(store.save(0, b"other")).unwrap_err();
+            let error = now(try_save(store, 0, b"other")).unwrap_err();
             assert_eq!(store.cause_of(&error), Cause::StoreFailed);
             flash.chip().silence = None;
         }

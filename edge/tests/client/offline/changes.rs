@@ -331,8 +331,7 @@ fn records_after_a_damaged_one_are_sent() {
                 work(&mut device, &mut store, 20);
                 fail(&mut store);
             }
-            store.entries.remove(lost);
-            store.synced -= 1;
+            store.entries[lost].clear();
             let mut memory: Memory<4096> = Memory::new();
             let mut device = Device::new(&cluster, &mut memory, OPTIONS);
             work(&mut device, &mut store, 1);

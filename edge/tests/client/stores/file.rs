@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 #[test]
-fn the_required_methods_work_across_restarts() {
+fn entries_and_values_last_across_restarts() {
     for seed in 0..5 {
         let ((_directory, path), mut client) = (place(), Client::new(seed));
         for _ in 0..10 {
@@ -153,7 +153,7 @@ fn newer_and_foreign_files_are_kept_until_erased() {
 }
 
 fn push(store: &mut FileStore, entry: &[u8]) -> Result<(), StoreError<io::Error>> {
-    now(store.push(|buffer| {
+    now(store.push_numbered(0, |buffer| {
         buffer[..entry.len()].copy_from_slice(entry);
         entry.len()
     }))
@@ -162,13 +162,13 @@ fn push(store: &mut FileStore, entry: &[u8]) -> Result<(), StoreError<io::Error>
 /// Returns the entries, and the value of key 1.
 fn contents(store: &mut FileStore) -> (Vec<Vec<u8>>, Vec<u8>) {
     let mut entries = Vec::new();
-    let read = store.read(|entry| {
+    let read = store.read_from(0, |entry| {
         entries.push(entry.to_vec());
         ControlFlow::Continue(())
     });
     now(read).unwrap();
     let mut value = vec![0; 100];
-    let size = now(store.load(1, &mut value)).unwrap();
+    let size = now(store.load_value(1, &mut value)).unwrap();
     value.truncate(size);
     (entries, value)
 }

@@ -80,7 +80,8 @@ impl Client {
             buffer[..entry.len()].copy_from_slice(&entry);
             entry.len()
         };
-        match self.call(async || store.push(fill).await) {
+        let number = self.next.into();
+        match self.call(async || store.push_numbered(number, fill).await) {
             Ok(()) => self.next += 1,
             Err(StoreError::Device(_)) => return Err(PowerLost),
             Err(StoreError::Full) => {
@@ -100,22 +101,28 @@ impl Client {
 
     fn forget(&mut self, store: &mut impl Store, count: u32) -> Result<(), PowerLost> {
         self.oldest += count;
-        self.call(async || store.forget(count as usize).await).map_err(|_| PowerLost)
+        let oldest = self.oldest;
+        // With 0, the store has to go by the contents of the entries.
+        let number = if self.random.bool() { oldest.into() } else { 0 };
+        let is_needed = |entry: &[u8]| number_of(entry) >= oldest;
+        self.call(async || store.forget_before(number, is_needed).await).map_err(|_| PowerLost)
     }
 
     fn save(&mut self, store: &mut impl Store) -> Result<(), PowerLost> {
         let key = self.random.usize(..self.values.len());
         let value = contents(self.random.u32(..), longest(store));
         self.values[key].push(value.clone());
-        self.call(async || store.save(key as u8, &value).await).map_err(|_| PowerLost)?;
+        self.call(async || store.save_deferred(key as u16, &value).await).map_err(|_| PowerLost)?;
+        self.sync(store)?;
         self.values[key] = vec![value];
         Ok(())
     }
 
     fn load(&mut self, store: &mut impl Store, key: usize) -> Result<(), PowerLost> {
         let mut value = vec![0xa5; longest(store)];
-        let size =
-            self.call(async || store.load(key as u8, &mut value).await).map_err(|_| PowerLost)?;
+        let size = self
+            .call(async || store.load_value(key as u16, &mut value).await)
+            .map_err(|_| PowerLost)?;
         value.truncate(size);
         assert!(self.values[key].contains(&value), "value {key} is {value:?}: {self:?}");
         self.values[key] = vec![value];
@@ -128,12 +135,12 @@ impl Client {
         let read = async || {
             let mut seen = Vec::new();
             let each = |entry: &[u8]| {
-                let number = u32::from_le_bytes(entry[..4].try_into().unwrap());
+                let number = number_of(entry);
                 assert!(entry == contents(number, longest), "damaged: {entry:?}");
                 seen.push(number);
                 ControlFlow::Continue(())
             };
-            store.read(each).await.map(|()| seen)
+            store.read_from(0, each).await.map(|()| seen)
         };
         self.call(read).map_err(|_| PowerLost)
     }
@@ -151,6 +158,10 @@ impl Client {
 
 fn longest(store: &impl Store) -> usize {
     store.longest().min(10_000)
+}
+
+fn number_of(entry: &[u8]) -> u32 {
+    u32::from_le_bytes(*entry.first_chunk().unwrap())
 }
 
 /// Returns the contents of an entry, which begin with its number. Few are long.

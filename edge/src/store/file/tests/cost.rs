@@ -95,9 +95,9 @@ fn a_sync_writes_few_pages_besides_its_entries() {
 #[test]
 fn calls_that_change_nothing_take_no_operation() {
     let (disk, mut store) = empty_store();
-    now(store.save(1, b"value")).unwrap();
+    save(&mut store, 1, b"value");
     let operations = disk.state().operations;
-    now(store.save(1, b"value")).unwrap();
+    save(&mut store, 1, b"value");
     now(store.forget_before(5, |_| true)).unwrap();
     now(store.compact_entries(|_| false)).unwrap();
     now(store.sync()).unwrap();
@@ -111,7 +111,7 @@ fn a_short_queue_keeps_the_file_small_even_behind_a_stuck_entry() {
         now(store.reserve_values(0, 744_000)).unwrap();
         for number in 0..3000 {
             assert!(push(&mut store, number, 500).unwrap());
-            now(store.save(1, &entry(number, 30))).unwrap();
+            save(&mut store, 1, &entry(number, 30));
             if number % 64 == 0 && is_stuck {
                 now(store.compact_entries(|bytes| number_of(bytes) == 0)).unwrap();
             } else if number % 64 == 0 {
@@ -126,12 +126,9 @@ fn a_short_queue_keeps_the_file_small_even_behind_a_stuck_entry() {
 #[test]
 fn numbers_can_repeat_and_jump() {
     let (disk, mut store) = empty_store();
-    for (index, number) in (0..).zip([None, Some(0), Some(7), None, Some(7), Some(1 << 40)]) {
+    for (index, number) in (0..).zip([0, 0, 7, 7, 7, 1 << 40]) {
         let fill = |out: &mut [u8]| copy(&entry(index, 10), out);
-        match number {
-            Some(number) => now(store.push_numbered(number, fill)).unwrap(),
-            None => now(store.push(fill)).unwrap(),
-        }
+        now(store.push_numbered(number, fill)).unwrap();
     }
     now(store.sync()).unwrap();
     let mut store = disk.power_cycle(store);

@@ -19,13 +19,13 @@ impl Image {
         let disk = Disk::new(0);
         for first in (0..COUNT).step_by(4) {
             let mut store = disk.open().unwrap();
-            now(store.save(1, &entry(100 + first, 10))).unwrap();
+            save(&mut store, 1, &entry(100 + first, 10));
             (first..first + 4).for_each(|number| assert!(push(&mut store, number, len).unwrap()));
             now(store.sync()).unwrap();
         }
         let mut store = disk.open().unwrap();
         now(store.forget_before(FORGOTTEN, |_| true)).unwrap();
-        now(store.save(2, b"newest")).unwrap();
+        save(&mut store, 2, b"newest");
         let file = disk.file();
         let starts = (0..COUNT).map(|number| find(&file, &entry(number, len))[0]);
         Self { frames: starts.map(|at| at - OVERHEAD as usize..at + len).collect(), file }
@@ -111,7 +111,7 @@ fn lost_values_are_reported_until_values_are_saved_and_synced() {
     assert!(now(store.open_store()).unwrap().has_lost_values);
     assert_eq!(load(&mut store, 2), b"newest");
     assert!(read(&mut store, 0).unwrap().into_iter().flatten().eq(FORGOTTEN..COUNT));
-    now(store.save(2, b"newest")).unwrap();
+    save(&mut store, 2, b"newest");
     assert!(!now(disk.power_cycle(store).open_store()).unwrap().has_lost_values);
 }
 
@@ -136,11 +136,14 @@ fn compaction_keeps_the_trace_of_damage() {
 #[test]
 fn frames_in_a_payload_are_not_entries() {
     let (disk, mut store) = empty_store();
-    now(store.push(|out| copy(&entry(0, 20), out))).unwrap();
+    push(&mut store, 0, 20).unwrap();
+    now(store.sync()).unwrap();
     let file = disk.file();
     let end = find(&file, &entry(0, 20))[0] + 20;
-    now(store.push(|out| copy(&file[end - 20 - OVERHEAD as usize..end].repeat(50), out))).unwrap();
-    now(store.push(|out| copy(&entry(2, 20), out))).unwrap();
+    now(store
+        .push_numbered(1, |out| copy(&file[end - 20 - OVERHEAD as usize..end].repeat(50), out)))
+    .unwrap();
+    push(&mut store, 2, 20).unwrap();
     now(store.sync()).unwrap();
     let mut file = disk.file();
     file[end] ^= 1;
@@ -153,9 +156,24 @@ fn frames_in_a_payload_are_not_entries() {
 #[test]
 fn a_truncated_entry_is_lost_even_if_only_zeros_are_missing() {
     let (disk, mut store) = empty_store();
-    now(store.push(|out| copy(b"entry\0\0", out))).unwrap();
+    now(store.push_numbered(0, |out| copy(b"entry\0\0", out))).unwrap();
     now(store.sync()).unwrap();
     let file = disk.file();
     let mut store = Disk::with_file(&file[..find(&file, b"entry")[0] + 5]).open().unwrap();
     assert_eq!(read(&mut store, 0).unwrap(), [None]);
+}
+
+#[test]
+fn a_trim_without_a_number_keeps_the_first_needed_entry_and_the_damage_before_it() {
+    let (disk, mut store) = empty_store();
+    (0..5).for_each(|number| assert!(push(&mut store, number, 20).unwrap()));
+    now(store.sync()).unwrap();
+    let mut file = disk.file();
+    for number in [1, 3] {
+        let at = find(&file, &entry(number, 20))[0];
+        file[at..at + 20].fill(0);
+    }
+    let mut store = Disk::with_file(&file).open().unwrap();
+    now(store.forget_before(0, |bytes| number_of(bytes) == 4)).unwrap();
+    assert_eq!(read(&mut store, 0).unwrap(), [None, Some(4)]);
 }

@@ -102,22 +102,6 @@ fn a_loss_of_power_during_recovery_from_a_kill_loses_nothing() {
     }
 }
 
-#[test]
-fn entries_from_push_survive_a_killed_process() {
-    let (disk, mut store) = empty_store();
-    for number in 0..60 {
-        // Every few rounds, this makes a snapshot due.
-        now(store.save_deferred(0, &entry(number, 5000))).unwrap();
-        now(store.push(|out| copy(&entry(number, 2000), out))).unwrap();
-        if number % 7 < 2 {
-            disk.kill(store);
-            store = disk.open().unwrap();
-            assert_entries(&mut store, 0..=number);
-        }
-    }
-    assert_eq!(now(store.open_store()).unwrap().synced_end, 0);
-}
-
 const KEYS: u16 = 4;
 
 #[derive(Clone, Copy, Debug)]
@@ -191,7 +175,8 @@ impl Expected {
             Call::Forget(count) => {
                 self.front = self.next.min(self.front + count);
                 self.needed = self.needed.split_off(&self.front);
-                now(store.forget_before(self.front, |_| unreachable!()))?;
+                // Only the number 0 makes the store look at entries.
+                now(store.forget_before(self.front, |_| self.front == 0 || unreachable!()))?;
             }
             Call::Compact(step) => {
                 self.needed.retain(|number| number % step == 0);

@@ -80,7 +80,7 @@ fn a_value_beyond_the_reserve_waits_for_free_space() {
     assert!((11_000..20_000).contains(&now(store.reserve_values(20_000, 0)).unwrap()));
     assert!(matches!(now(store.save_deferred(1, &[1; 20_000])), Err(StoreError::Full)));
     disk.state().free = 100_000;
-    now(store.save(1, &[1; 20_000])).unwrap();
+    save(&mut store, 1, &[1; 20_000]);
     assert_entries(&mut disk.power_cycle(store), 0..count);
 }
 
@@ -90,7 +90,7 @@ fn a_file_that_exceeds_its_size_limit_drains() {
     disk.state().max_len = 200_000;
     let (mut store, mut end) = (disk.power_cycle(store), count);
     for front in [count / 4, count / 2, count - 1] {
-        now(store.save(1, &entry(front, 30))).unwrap();
+        save(&mut store, 1, &entry(front, 30));
         now(store.forget_before(front, |_| true)).unwrap();
         end = fill(&mut store, end, 500);
         assert_entries(&mut store, front..end);

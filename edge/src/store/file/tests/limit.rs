@@ -14,7 +14,7 @@ fn the_file_stays_within_its_limit_and_shrinks_after_draining() {
         assert!(count * 500 > limit * least_share / 100, "{count} in {limit}");
         let mut end = count;
         for front in (1..=20).map(|round| round * count / 10) {
-            now(store.save(1, &entry(front, 30))).unwrap();
+            save(&mut store, 1, &entry(front, 30));
             now(store.forget_before(front, |_| true)).unwrap();
             end = fill(&mut store, end, 500);
             assert!(end - front > count * 9 / 10, "{front}..{end} of {count}");
@@ -62,8 +62,8 @@ fn a_longer_file_keeps_its_entries_and_shrinks_to_the_limit_while_in_use() {
 #[test]
 fn shrinking_to_a_limit_survives_a_fault_at_any_operation() {
     let (disk, mut store) = empty_store();
-    now(store.save(1, &entry(1, 15_000))).unwrap();
-    now(store.save(1, &entry(2, 20))).unwrap();
+    save(&mut store, 1, &entry(1, 15_000));
+    save(&mut store, 1, &entry(2, 20));
     (0..4).for_each(|number| assert!(push(&mut store, number, 9000).unwrap()));
     now(store.sync()).unwrap();
     let file = disk.file();

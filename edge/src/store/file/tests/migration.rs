@@ -62,7 +62,7 @@ fn migration_survives_a_fault_at_any_operation() {
             assert!(disk.file().starts_with(if free == 0 { b"kafkaedM" } else { b"kafkaedB" }));
             let store = persist(disk, disk.power_cycle(store), |store| {
                 let numbers = read(store, 0)?;
-                now(store.forget(numbers.partition_point(|number| *number < Some(10))))?;
+                now(store.forget_before(0, |bytes| number_of(bytes) >= 10))?;
                 assert!(numbers.contains(&Some(12)) || push(store, 12, 100)?);
                 now(store.sync())
             });
@@ -81,7 +81,7 @@ fn draining_store() -> (Disk, FileStore) {
     disk.state().free = 0;
     disk.state().is_contested = true;
     let mut store = disk.open().unwrap();
-    (0..1000).for_each(|round| now(store.save(7, &entry(round, 30))).unwrap());
+    (0..1000).for_each(|round| save(&mut store, 7, &entry(round, 30)));
     assert!(!push(&mut store, 100, 100).unwrap());
     (disk, store)
 }

@@ -16,7 +16,7 @@ size::sizes! {
     CONNECTION: Steps<'static>;
     CLIENT: Memory<'static, 0, 0, 0>;
     SENDER: Memory<'static, 0, 1, 0>;
-    FOLLOWER: Memory<'static, 0, 0, 1>;
+    CONSUMER: Memory<'static, 0, 0, 1>;
     MEMORY: Memory<'static, 4096>;
     RUN: [u8; future_len::<Network, Ram, _>(Runner::run)];
     RUN_FLASH: [u8; future_len::<Network, FlashStore<Driver, 256>, _>(Runner::run)];
