@@ -22,7 +22,7 @@ use test_support::woken::Woken;
 
 pub(crate) const SECOND: Duration = Duration::from_secs(1);
 pub(crate) const ALONE: Options<'_> = Options::new("localhost:9092");
-pub(crate) const MEMBER: Options<'_> = ALONE.group_id("workers");
+const MEMBER: Options<'_> = ALONE.group_id("workers");
 
 /// A broker with the topic `jobs`, and the devices that are switched on.
 pub(crate) struct Site {
@@ -31,7 +31,7 @@ pub(crate) struct Site {
 }
 
 /// Returns a site for the protocol of KIP-848, and one for the classic protocol.
-pub(crate) fn sites(partitions: i32) -> [Site; 2] {
+fn sites(partitions: i32) -> [Site; 2] {
     [Release::V4_4, Release::V3_9].map(|release| Site::new(release, partitions))
 }
 
@@ -46,11 +46,7 @@ impl Site {
         self.start_with(options, None)
     }
 
-    pub(crate) fn start_with(
-        &self,
-        options: Options<'_>,
-        mut disk: Option<Disk>,
-    ) -> Kafka<'static> {
+    fn start_with(&self, options: Options<'_>, mut disk: Option<Disk>) -> Kafka<'static> {
         let mut device =
             Device::new(&self.cluster, Box::leak(Box::new(Memory::<4096>::new())), options);
         disk.iter_mut().for_each(|disk| block_on(device.steps.keep(disk)));
@@ -64,21 +60,21 @@ impl Site {
     }
 
     /// Cuts the power of the newest device, and starts another one with its store.
-    pub(crate) fn restart(&self, options: Options<'_>) -> Kafka<'static> {
+    fn restart(&self, options: Options<'_>) -> Kafka<'static> {
         let (_, mut disk) = self.devices.borrow_mut().pop().unwrap();
         disk.iter_mut().for_each(|disk| disk.restart(&mut fastrand::Rng::with_seed(0)));
         self.start_with(options, disk)
     }
 
     /// Appends `count` records to each partition.
-    pub(crate) fn append(&self, count: usize) {
+    fn append(&self, count: usize) {
         for partition in 0..self.cluster.partitions("jobs") {
             (0..count).for_each(|_| self.cluster.append("jobs", partition, None, b"job"));
         }
     }
 
     /// Returns the group's offset in each partition.
-    pub(crate) fn committed(&self) -> Vec<i64> {
+    fn committed(&self) -> Vec<i64> {
         let offset = |partition| self.cluster.committed_offset("workers", "jobs", partition);
         (0..self.cluster.partitions("jobs"))
             .map(|partition| offset(partition).unwrap_or(-1))
@@ -86,7 +82,7 @@ impl Site {
     }
 
     /// Lets the devices work until `poll` returns a value, but not for longer than `seconds`.
-    pub(crate) fn within<T>(&self, seconds: u32, mut poll: impl FnMut() -> Option<T>) -> Option<T> {
+    fn within<T>(&self, seconds: u32, mut poll: impl FnMut() -> Option<T>) -> Option<T> {
         let end = self.cluster.now() + seconds * SECOND;
         while self.cluster.now() < end {
             if let Some(value) = poll() {
@@ -113,12 +109,12 @@ impl Site {
         })
     }
 
-    pub(crate) fn work(&self, seconds: u32) {
+    fn work(&self, seconds: u32) {
         self.within(seconds, || None::<()>);
     }
 
     #[track_caller]
-    pub(crate) fn wait<T>(&self, poll: impl FnMut() -> Option<T>) -> T {
+    fn wait<T>(&self, poll: impl FnMut() -> Option<T>) -> T {
         self.within(100, poll).expect("it takes too long")
     }
 
@@ -149,6 +145,6 @@ fn try_poll(consumer: &mut Consumer<'_>) -> Option<String> {
     })
 }
 
-pub(crate) fn causes(kafka: Kafka<'_>) -> Vec<Cause> {
+fn causes(kafka: Kafka<'_>) -> Vec<Cause> {
     kafka.problems().map(|problem| problem.cause()).collect()
 }

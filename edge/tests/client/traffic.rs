@@ -17,7 +17,7 @@ const SECOND: Duration = Duration::from_secs(1);
 const OPTIONS: Options<'_> = Options::new("localhost:9092");
 
 /// The time for which a device has run when its client starts. In the first minute, consumers ask more often.
-pub(crate) const UPTIME: Duration = Duration::from_secs(60);
+const UPTIME: Duration = Duration::from_secs(60);
 
 /// A device that works in a simulated cluster, and its program.
 struct Run {
@@ -167,7 +167,7 @@ fn describe(event: &Event<'_>) -> String {
 }
 
 /// Returns a value as text. Long ones are cut.
-pub(crate) fn show(value: &[u8]) -> String {
+fn show(value: &[u8]) -> String {
     let end = if value.len() > 20 { "..." } else { "" };
     format!("{}{end}", value[..value.len().min(20)].escape_ascii())
 }
@@ -178,18 +178,14 @@ fn cluster(partitions: i32) -> Cluster {
     cluster
 }
 
-fn check(name: &str, runs: &[&Run]) {
-    check_file(&format!("traffic/{name}"), runs.iter().map(|run| &run.device));
-}
-
 /// Compares traffic with a file. If it is meant to be different,
 /// `UPDATE_TRAFFIC=1 cargo test -p kafka-edge --test client traffic::` changes the file.
-pub(crate) fn check_file<'d>(name: &str, devices: impl Iterator<Item = &'d Device<'static>>) {
+fn check(name: &str, runs: &[&Run]) {
     // Without `std`, the manifest is the one in `tests/no-std`.
     let tests = if cfg!(feature = "std") { "tests" } else { ".." };
-    let path = format!("{}/{tests}/client/{name}.txt", env!("CARGO_MANIFEST_DIR"));
-    let lines = |device: &Device<'_>| device.traffic.lines.join("\n") + "\n";
-    let found = devices.map(lines).collect::<Vec<_>>().join("\n");
+    let path = format!("{}/{tests}/client/traffic/{name}.txt", env!("CARGO_MANIFEST_DIR"));
+    let lines = |run: &&Run| run.device.traffic.lines.join("\n") + "\n";
+    let found = runs.iter().map(lines).collect::<Vec<_>>().join("\n");
     if std::env::var_os("UPDATE_TRAFFIC").is_some() {
         fs::write(&path, &found).unwrap();
     }

@@ -1,8 +1,9 @@
 //! Tasks that wait for the client.
 
+use crate::subscribe::{ALONE, Site};
 use embassy_futures::{block_on, poll_once};
-use kafka_edge::{Kafka, Memory, Options, Outcome, Record, SendError, Start};
-use kafka_sim::{Cluster, Settings};
+use kafka_edge::{Kafka, Memory, Options, Outcome, Reason, Record, Report, SendError, Start};
+use kafka_sim::{Cluster, Release, Settings};
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake};
@@ -122,4 +123,19 @@ fn the_outcome_of_a_record_from_before_the_start_does_not_wait_for_later_records
     }
     device.kafka.try_send("readings", Record::new(b"20.6")).unwrap();
     assert_eq!(device.kafka.try_outcome(first), Some(Outcome::Delivered));
+}
+
+#[test]
+fn a_task_is_woken_by_the_refusal_of_its_record_and_the_report_counts_it() {
+    let site = Site::new(Release::V4_4, 1);
+    site.cluster.configure_topic("jobs", "max.message.bytes", "200");
+    let kafka = site.start(ALONE);
+    let [short, long] =
+        [4, 250].map(|len| kafka.try_send("jobs", Record::new(&vec![7; len])).unwrap());
+    assert_eq!(site.run_within(20, kafka.outcome(long)), Some(Outcome::Refused(Reason::TooLarge)));
+    assert_eq!(kafka.try_outcome(short), Some(Outcome::Delivered));
+
+    let report = kafka.try_flush().unwrap();
+    assert_eq!((report, report.waiting()), (Report::from(&kafka.status()), 0));
+    assert_eq!(report.to_string(), "2 taken, 1 delivered, 1 refused");
 }

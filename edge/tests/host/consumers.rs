@@ -2,14 +2,14 @@
 
 use crate::broker::{Broker, PATIENCE, wait_until};
 use kafka_edge::host::{Client, Consumer};
-use kafka_edge::{Cause, Event, FileStore, Options, Record, Start};
+use kafka_edge::{Cause, Event, FileStore, Options, Record, Selection, Start};
 use kafka_sim::{Release, Settings};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::Duration;
 use test_support::items::HostItems;
 
 /// Returns a broker with 300 records in the topic `jobs`.
-pub(crate) fn broker(release: Release) -> Broker {
+fn broker(release: Release) -> Broker {
     let broker = Broker::with(Settings { release, ..Settings::default() });
     broker.cluster(|cluster| {
         cluster.create_topic("jobs", 1);
@@ -18,7 +18,7 @@ pub(crate) fn broker(release: Release) -> Broker {
     broker
 }
 
-pub(crate) fn committed(broker: &Broker) -> Option<i64> {
+fn committed(broker: &Broker) -> Option<i64> {
     broker.cluster(|cluster| cluster.committed_offset("workers", "jobs", 0))
 }
 
@@ -73,6 +73,47 @@ fn a_commit_times_out_and_goes_on() {
     );
     broker.set_offline(false);
     wait_until(|| committed(&broker) == Some(1));
+}
+
+#[test]
+fn close_completes_a_commit_to_the_store_that_the_program_has_not_waited_for() {
+    let (broker, directory) = (broker(Release::V4_4), tempfile::tempdir().unwrap());
+    for offsets in [0..100, 100..200, 200..300] {
+        let store = FileStore::open(directory.path().join("state")).unwrap();
+        let kafka = Client::builder(Options::new(&broker.address)).store(store).start();
+        let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        offsets.for_each(|offset| assert_eq!(poll(&mut jobs), offset));
+        assert_eq!(jobs.try_commit(), None);
+        kafka.close(PATIENCE);
+    }
+}
+
+#[test]
+fn a_commit_fails_for_a_partition_that_was_lost_and_its_record_comes_again() {
+    let broker = broker(Release::V3_9);
+    let options =
+        Options::new(&broker.address).group_id("workers").session_timeout(Duration::from_secs(6));
+    let kafka = Client::builder(options.max_poll_interval(Duration::from_secs(2))).start();
+    let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+    assert_eq!(poll(&mut jobs), 0);
+    wait_until(|| jobs.partitions().count() == 0 && kafka.problems().count() > 0);
+    assert_eq!([0, 1].map(|_| jobs.commit_timeout(PATIENCE)), [Err(Cause::PartitionLost); 2]);
+    assert!(matches!(jobs.poll_timeout(PATIENCE), Some(Event::Lost)));
+    assert_eq!((committed(&broker), poll(&mut jobs)), (Some(0), 0));
+    assert_eq!((jobs.commit_timeout(PATIENCE), committed(&broker)), (Ok(()), Some(1)));
+}
+
+#[test]
+fn a_consumer_reads_from_an_offset_until_it_is_caught_up() {
+    let broker = broker(Release::V4_4);
+    let kafka = Client::new(&broker.address);
+    let mut jobs = kafka.subscribe("jobs", Selection::new().start_offset(298)).unwrap();
+    assert!(matches!(jobs.poll(), Event::Assigned { partition: 0 }));
+    assert!(matches!(jobs.poll(), Event::Record(job) if job.offset == 298));
+    assert!(matches!(jobs.poll_until_caught_up(), Some(Event::Record(job)) if job.offset == 299));
+    assert!(jobs.poll_until_caught_up().is_none() && jobs.is_caught_up());
+    assert!(jobs.try_poll().is_none());
+    assert_eq!(jobs.try_commit(), Some(Err(Cause::NoOffsetStore)));
 }
 
 #[tokio::test]

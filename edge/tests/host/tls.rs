@@ -13,7 +13,7 @@ use std::sync::Arc;
 use test_support::items::HostItems;
 
 /// Returns a new key and its self-signed certificate, in PEM.
-pub(crate) fn identity(name: &str) -> Vec<u8> {
+fn identity(name: &str) -> Vec<u8> {
     let arguments = format!(
         "req -x509 -days 2 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -subj /CN={name} \
          -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE"

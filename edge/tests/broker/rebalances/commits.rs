@@ -59,3 +59,21 @@ fn a_consumer_that_stops_polling_leaves_and_cannot_commit() {
         assert_eq!(jobs.commit(), Ok(()));
     });
 }
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/rebalances"]
+fn a_job_of_25_seconds_runs_once_although_another_member_joins() {
+    with_each_protocol("long", 2, |group| {
+        group.send(&["old", "old"]);
+        let kafka = Client::builder(group.options()).start();
+        let mut jobs = kafka.subscribe(&group.name, Start::Oldest).unwrap();
+        assert_eq!([poll(&mut jobs), poll(&mut jobs)], ["old", "old"]);
+        let java = group.java();
+        wait_until(|| jobs.partitions().count() < 2);
+        thread::sleep(25 * SECOND);
+        assert_eq!(jobs.commit_timeout(PATIENCE), Ok(()));
+        wait_until(|| jobs.try_poll().is_none() && java.has(1));
+        group.send(&["new", "new"]);
+        assert_eq!([java.first_value(), poll(&mut jobs)], ["new", "new"]);
+    });
+}

@@ -306,3 +306,24 @@ fn a_device_with_a_store_sleeps_while_the_group_commits() {
     assert_eq!(site.committed(), [1]);
     assert!(steps < 20, "{steps} steps");
 }
+
+#[test]
+fn a_task_is_woken_for_its_records_and_for_their_commit() {
+    for options in [ALONE, MEMBER] {
+        let site = Site::new(Release::V4_4, 1);
+        site.append(2);
+        let kafka = site.start_with(options, Some(Disk::default()));
+        let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        let task = async {
+            let mut count = 0;
+            while let Some(event) = jobs.poll_until_caught_up(&mut [0; 100]).await {
+                count += usize::from(matches!(event, Event::Record(_)));
+            }
+            (count, jobs.commit().await)
+        };
+        assert_eq!(site.run_within(20, task), Some((2, Ok(()))));
+        site.append(1);
+        let mut jobs = site.restart(options).subscribe("jobs", Start::Oldest).unwrap();
+        assert_eq!(site.poll(&mut jobs, 2), "assigned 0, 0:2");
+    }
+}

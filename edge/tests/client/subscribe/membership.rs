@@ -220,3 +220,22 @@ fn a_batch_that_outlasts_the_session_is_reported_and_needs_a_longer_one() {
         }
     }
 }
+
+#[test]
+fn a_member_that_has_left_gets_no_records_until_it_subscribes_again() {
+    for site in sites(1) {
+        site.append(2);
+        let kafka = site.start(MEMBER);
+        let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        assert_eq!(site.poll(&mut jobs, 2), "assigned 0, 0:0");
+        site.commit(&mut jobs).unwrap();
+        site.wait(|| kafka.try_leave().then_some(()));
+        assert_eq!(
+            site.within(20, || try_poll(&mut jobs).filter(|event| event.contains(':'))),
+            None
+        );
+        drop(jobs);
+        let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        assert_eq!(site.poll(&mut jobs, 2), "assigned 0, 0:1");
+    }
+}

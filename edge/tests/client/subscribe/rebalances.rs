@@ -188,3 +188,16 @@ fn life(seed: u64) -> Result<(), String> {
 fn services_miss_no_record_and_confirm_none_falsely_despite_faults() {
     seeds::live(life);
 }
+
+#[test]
+fn a_commit_fails_if_another_member_has_got_the_partition_during_a_long_job() {
+    for site in sites(2) {
+        site.append(1);
+        let mut first = site.join(MEMBER.max_poll_interval(10 * SECOND));
+        site.poll(&mut first, 4);
+        let mut second = site.join(MEMBER);
+        site.wait(|| try_poll(&mut second).filter(|event| event.ends_with(":0")));
+        assert_eq!(site.commit(&mut first), Err(Cause::PartitionLost));
+        assert_eq!(site.committed(), [0, 0]);
+    }
+}
