@@ -136,7 +136,7 @@ fn foreign_data_is_left_until_it_is_erased() {
     let edge = chip();
     futures_lite::future::block_on(async {
         let mut store = edge.model.boot();
-        store.push(|_| 20).await.unwrap();
+        store.push_numbered(1, |_| 20).await.unwrap();
         store.sync().await.unwrap();
     });
     let with_byte = |at: usize| {
