@@ -38,6 +38,7 @@ pub(crate) struct ProducerEpoch {
 }
 
 /// An InitProducerId request in flight.
+#[derive(Default)]
 pub(crate) struct ProducerIdRequest {
     id: Option<i64>,
 }
@@ -78,7 +79,8 @@ impl Identity {
     }
 
     pub(super) fn set(&mut self, current: ProducerEpoch) {
-        *self = Self { current, has_changed: true, ..Self::default() };
+        self.current = current;
+        self.has_changed = true;
     }
 
     /// Gives the producer id up, so that a new one is requested.
@@ -118,7 +120,7 @@ impl Identity {
             &INIT_PRODUCER_ID,
             compose!(InitProducerIdRequest { transactional_id: None }),
         );
-        Some(ProducerIdRequest { id: None })
+        Some(ProducerIdRequest::default())
     }
 
     /// Returns `true` if the response has brought a new producer id.
@@ -137,6 +139,8 @@ impl Identity {
             // Another connection has asked too.
             (Response::Complete(_), _) if self.current.is_valid() => {}
             (Response::Complete(ErrorCode::None), Some(id)) => {
+                // Only this ends the backoff. The epoch also rises while there is no id.
+                *self = Self::default();
                 self.set(ProducerEpoch { id, epoch: 0 });
                 cx.random.mix(id as u64);
                 cx.wake(Interest::Network);

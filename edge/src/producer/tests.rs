@@ -4,14 +4,16 @@ use super::accumulator::Accumulator;
 use super::compression::Compression;
 use super::draft::Draft;
 use super::flights::RequestId;
-use super::identity::ProducerEpoch;
+use super::identity::{ProducerEpoch, ProducerIdRequest};
 use super::record::{PartitionId, Record, Target};
 use super::sender::{ProducerMemory, ProducerSettings, Sender};
 use crate::base::ids::{ConnectionId, NodeId, TopicId};
 use crate::base::index::Link;
 use crate::base::slots::{Slot, SlotId};
 use crate::base::wakers::Interest;
+use crate::connection::response::Response;
 use crate::context::Context;
+use kafka_codec::ErrorCode;
 use std::sync::Arc;
 use test_support::woken::Woken;
 
@@ -102,6 +104,19 @@ fn after_the_last_epoch_the_producer_gets_a_new_id() {
     assert!(!rig.sender.identity().current().is_valid());
     // A record waits, which needs the old id.
     assert_eq!(rig.sender.partitions().get(second).unwrap().producer(), old);
+}
+
+#[test]
+fn a_new_epoch_does_not_end_the_backoff_for_a_producer_id() {
+    let mut rig = Rig::new();
+    let [first, _] = [0, 1].map(|index| rig.add_partition(Target::Index(index)));
+    let refusal = Response::Complete(ErrorCode::ClusterAuthorizationFailed);
+    let request = &mut ProducerIdRequest::default();
+    rig.sender.identity_mut().handle_response(&mut rig.cx, request, refusal);
+    let retry_at = rig.sender.identity().retry_at();
+    assert!(retry_at > rig.cx.now());
+    assert_eq!(rig.add_partition(Target::Index(2)), first);
+    assert_eq!(rig.sender.identity().retry_at(), retry_at);
 }
 
 #[test]
