@@ -54,10 +54,12 @@ static bool commit(kafka_edge *kafka) {
         return false;
     }
     if (result < 0) {
-        /* The client keeps trying, or the jobs come again. */
         fprintf(stderr, "commit: %s\n", kafka_edge_code_text(result));
     }
-    uncommitted = 0;
+    /* The client retries by itself, but a lost partition needs a new commit after the next kafka_edge_consume(). */
+    if (result != KAFKA_EDGE_ERROR_PARTITION_LOST) {
+        uncommitted = 0;
+    }
     must_commit = false;
     return true;
 }

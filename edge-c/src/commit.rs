@@ -9,7 +9,8 @@ use core::ffi::{c_char, c_int};
 /// Commits the records that the program has consumed from a topic, including the last. Returns KAFKA_EDGE_OK once the store or the
 /// group has the offsets, and KAFKA_EDGE_PENDING before.
 ///
-/// Returns KAFKA_EDGE_ERROR_PARTITION_LOST if a partition with uncommitted records was lost. Those come again, so go on consuming.
+/// Returns KAFKA_EDGE_ERROR_PARTITION_LOST if a partition with uncommitted records was lost. Those come again, unless they already
+/// have. Commits then fail until the next kafka_edge_consume(), so call that, and commit again.
 ///
 /// Returns KAFKA_EDGE_ERROR_NO_OFFSET_STORE if the client has neither a group nor a store. If the group refuses the offsets or the
 /// store fails, the client keeps trying. Meanwhile, this returns the error.
@@ -26,7 +27,7 @@ pub unsafe extern "C" fn kafka_edge_commit(kafka: *mut Client, topic: *const c_c
 /// KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT at 0, and returns KAFKA_EDGE_ERROR_CALL_ORDER with 1. Otherwise like kafka_edge_commit().
 ///
 /// Returns KAFKA_EDGE_ERROR_ARGUMENT if the program has not consumed up to `offset`, and KAFKA_EDGE_ERROR_NOT_ASSIGNED if the client
-/// does not have the partition.
+/// does not have the partition. An `offset` below the last commit moves the commit back.
 ///
 /// Ownership: `topic` is borrowed.
 /// Threads: One at a time.

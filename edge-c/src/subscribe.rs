@@ -21,6 +21,7 @@ pub const KAFKA_EDGE_OLDEST: i64 = -2;
 /// subscription lasts as long as the client. Without automatic commits, subscribing again goes back to the last commit.
 ///
 /// With a group or a store, returns KAFKA_EDGE_ERROR_AUTO_COMMIT_UNSET unless KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT is set.
+/// With either value, a partition without an offset commits its start before its first record, so that a restart skips none.
 ///
 /// Ownership: `topic` is copied.
 /// Threads: One at a time.
