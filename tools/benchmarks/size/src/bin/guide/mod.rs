@@ -6,6 +6,7 @@ mod download;
 use core::hint::black_box;
 use embedded_io::{ErrorKind, ErrorType, Read, Write};
 use kafka_codec::{Connection, record::PartitionReader, session::io};
+use size as _;
 
 pub(crate) type Result<T> = io::Result<T, ErrorKind>;
 
