@@ -47,6 +47,8 @@ part_verify() {
 
 # The slowest of the tests at their full size, with all their seeds, cases and kinds of power cut.
 part_thorough() {
+    # Some tests run examples, which Cargo leaves out if targets are named.
+    cargo build -q --locked --workspace --all-features --examples
     THOROUGH=1 cargo test --locked --workspace --all-features --no-fail-fast --lib --test={codec,client,released,tls,sensor,commands,traffic}
 }
 
