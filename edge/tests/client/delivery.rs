@@ -17,6 +17,7 @@ mod keys;
 mod lost;
 mod migration;
 mod mixed;
+mod newer;
 mod replaced;
 mod services;
 mod stopping;
