@@ -139,8 +139,8 @@ impl Identity {
             // Another connection has asked too.
             (Response::Complete(_), _) if self.current.is_valid() => {}
             (Response::Complete(ErrorCode::None), Some(id)) => {
-                // Only this ends the backoff. The epoch also rises while there is no id.
-                *self = Self::default();
+                // Not in `set`, which `bump` also calls while a request for an id is refused.
+                (self.failures, self.retry_at) = Default::default();
                 self.set(ProducerEpoch { id, epoch: 0 });
                 cx.random.mix(id as u64);
                 cx.wake(Interest::Network);
