@@ -8,7 +8,7 @@ use crate::message::{Array, FieldType, Message, TaggedFields};
 use crate::pinned::Pinned;
 use crate::record::{Headers, LegacyMessage, RecordBatch};
 use crate::schema::{Field, FieldId, MessageSchema};
-use crate::session::{ApiVersions, Outgoing, Sent};
+use crate::session::{ApiVersions, Outgoing};
 use crate::stream::{Event, EventKind};
 use defmt::{Format, Formatter, intern, write};
 
@@ -86,17 +86,6 @@ impl Format for MessageSchema {
 impl<M: Message<'static>, const FIRST: u8, const LAST: u8> Format for Pinned<M, FIRST, LAST> {
     fn format(&self, f: Formatter<'_>) {
         write!(f, "Pinned({=i16} of {=u8}..={=u8})", self.version(), FIRST, LAST);
-    }
-}
-
-// Deriving this would require `Format` of the response.
-impl<R> Format for Sent<R> {
-    fn format(&self, f: Formatter<'_>) {
-        write!(
-            f,
-            "Sent {{ correlation_id: {}, is_answered: {} }}",
-            self.correlation_id, self.is_answered
-        );
     }
 }
 
@@ -213,18 +202,10 @@ const _: () = {
         crate::Value<'_>,
         crate::Edit<'_>,
     )>();
-    logs::<(
-        Array<'_, &str>,
-        TaggedFields<'_>,
-        Pinned<AlterConfigsResponse<'_>, 2>,
-        Sent<AlterConfigsResponse<'_>>,
-    )>();
-    logs::<(
-        Frame<'_, frame::RequestHeader<'_>>,
-        session::Refusal<'_>,
-        ApiVersions,
-        schema::ApiSchema,
-    )>();
+    logs::<(Array<'_, &str>, TaggedFields<'_>, Pinned<AlterConfigsResponse<'_>, 2>)>();
+    logs::<(Frame<'_, frame::RequestHeader<'_>>, ApiVersions, schema::ApiSchema)>();
+    #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
+    logs::<(session::Sent<AlterConfigsResponse<'_>>, session::Refusal<'_>)>();
     logs::<(
         record::Batch<'_>,
         record::RecordStart<'_>,

@@ -5,15 +5,13 @@
 //! of the peer.
 #![no_main]
 
-use embassy_futures::{poll_once, yield_now};
+use embassy_futures::{block_on, poll_once, yield_now};
 use embedded_io_async::{ErrorType, Read, Write};
 use kafka_codec::api::heartbeat::HeartbeatRequest;
 use kafka_codec::api::metadata::MetadataRequest;
 use kafka_codec::session::sasl::Plain;
-use kafka_codec::session::{
-    BufferedSession, Login, Negotiate, Progress, Response, Session, Task, Walk, io,
-};
-use kafka_codec::{ApiKey, AsyncConnection, Error, ErrorKind, SessionFault};
+use kafka_codec::session::{Accepted, BufferedSession, Response, Session, io};
+use kafka_codec::{ApiKey, AsyncConnection, Error};
 use kafka_codec_fuzz::chunk;
 use libfuzzer_sys::fuzz_target;
 use std::{convert::Infallible, task::Poll};
@@ -30,15 +28,7 @@ fuzz_target!(|input: &[u8]| {
         }
         1 => assert_eq!(negotiate(stream, &[]), negotiate(stream, sizes), "in pieces"),
         2 => assert_eq!(login(stream, &[]), login(stream, sizes), "in pieces"),
-        _ => {
-            let whole = walk(stream, &[]);
-            assert_eq!(whole, walk(stream, sizes), "in pieces");
-            let looped = events(stream, sizes);
-            // Only `walk` holds the first event back until the body has begun.
-            let has_only_header =
-                whole == (0, 0, Ok(None)) && looped.1 == 0 && looped.2 != Ok(Some(()));
-            assert!(whole == looped || has_only_header, "{whole:?} and in a loop {looped:?}");
-        }
+        _ => assert_eq!(events(stream, &[]), events(stream, sizes), "in pieces"),
     }
 });
 
@@ -91,117 +81,80 @@ fn heartbeats(requests: u8, stream: &[u8], sizes: &[u8]) -> Heard {
     (heard, if is_complete { Ok(()) } else { Err(session.close()) })
 }
 
-/// Runs a task to its end. Returns `Ok(None)` if it waits for more than the peer sends.
-fn run<T: Task>(
-    task: &mut T,
-    kafka: &mut BufferedSession<'_, 4>,
+type Kafka<'b, 's> = AsyncConnection<'b, Peer<'s>>;
+type Outcome<T> = io::Result<T, Infallible>;
+
+/// Calls `talk` with a connection whose peer sends `stream`.
+fn connected<T>(
     stream: &[u8],
     sizes: &[u8],
-) -> Result<Option<T::Output>, Error> {
-    let mut pieces = pieces(stream, sizes);
-    let mut piece: &[u8] = &[];
-    loop {
-        match task.step(kafka)? {
-            Progress::Done(output) => return Ok(Some(output)),
-            Progress::Busy => continue,
-            Progress::Waiting => {}
-        }
-        let unsent = kafka.unsent().len();
-        if unsent > 0 {
-            kafka.sent(unsent);
-            continue;
-        }
-        if piece.is_empty() {
-            let Some(next) = pieces.next() else { return Ok(None) };
-            piece = next;
-        }
-        let space = kafka.space();
-        let len = space.len().min(piece.len());
-        assert_ne!(len, 0, "bytes are not used, and there is no room for more");
-        let (now, later) = piece.split_at(len);
-        space[..len].copy_from_slice(now);
-        kafka.received(len);
-        piece = later;
-    }
+    room: usize,
+    talk: impl FnOnce(&mut Kafka<'_, '_>) -> T,
+) -> T {
+    let (mut incoming, mut outgoing) = (vec![0; room], [0; 256]);
+    let session = BufferedSession::new(Session::new(MAX), None, &mut incoming, &mut outgoing);
+    let peer = Peer { pieces: Box::new(pieces(stream, sizes)), piece: &[] };
+    talk(&mut AsyncConnection::with_session(peer, session))
 }
 
 /// Returns the versions that the peer supports, and the result of the negotiation.
-fn negotiate(stream: &[u8], sizes: &[u8]) -> (Vec<(ApiKey, String)>, Result<Option<()>, Error>) {
-    let (mut incoming, mut outgoing) = ([0; 64], [0; 256]);
-    let mut kafka = BufferedSession::new(Session::new(MAX), None, &mut incoming, &mut outgoing);
-    let result = run(&mut Negotiate::new(), &mut kafka, stream, sizes);
-    let ranges = kafka.session().versions().iter();
-    (ranges.map(|(key, versions)| (key, versions.to_string())).collect(), result)
+fn negotiate(stream: &[u8], sizes: &[u8]) -> (Vec<(ApiKey, String)>, Outcome<()>) {
+    connected(stream, sizes, 64, |kafka| {
+        let result = block_on(kafka.negotiate());
+        (
+            kafka.versions().iter().map(|(key, versions)| (key, versions.to_string())).collect(),
+            result,
+        )
+    })
 }
 
-fn login(stream: &[u8], sizes: &[u8]) -> Result<Option<i64>, Error> {
-    let (mut incoming, mut outgoing) = ([0; MAX as usize], [0; 256]);
-    let mut kafka = BufferedSession::new(Session::new(MAX), None, &mut incoming, &mut outgoing);
-    kafka.session_mut().versions_mut().set(ApiKey::SASL_HANDSHAKE, 0, 1);
-    kafka.session_mut().versions_mut().set(ApiKey::SASL_AUTHENTICATE, 0, 2);
-    let mut plain = Plain { username: "user", password: "secret" };
-    let accepted = run(&mut Login::new(&mut plain), &mut kafka, stream, sizes)?;
-    Ok(accepted.map(|accepted| accepted.session_lifetime_ms))
+fn login(stream: &[u8], sizes: &[u8]) -> Outcome<Accepted> {
+    connected(stream, sizes, MAX as usize, |kafka| {
+        kafka.versions_mut().set(ApiKey::SASL_HANDSHAKE, 0, 1);
+        kafka.versions_mut().set(ApiKey::SASL_AUTHENTICATE, 0, 2);
+        block_on(kafka.login(&mut Plain { username: "user", password: "secret" }))
+    })
 }
 
-/// Returns the number of events, the throttle time of the peer, and the result.
-fn walk(stream: &[u8], sizes: &[u8]) -> (usize, i32, Result<Option<()>, Error>) {
-    let (mut incoming, mut outgoing) = ([0; 64], [0; 256]);
-    let mut kafka = BufferedSession::new(Session::new(MAX), None, &mut incoming, &mut outgoing);
-    kafka.session_mut().versions_mut().set(ApiKey::METADATA, 12, 12);
-    let sent = kafka.submit(&MetadataRequest::default()).expect("fits");
-    let mut events = 0;
-    let mut walk = Walk::new(sent, |event| {
-        // A string may come in several chunks, so only the first chunk of a value counts.
-        events += usize::from(chunk(event).is_none_or(|chunk| chunk.is_first));
-        Ok(())
-    });
-    let result = run(&mut walk, &mut kafka, stream, sizes);
-    // If a string turns out to be malformed, the number of its chunks depends on the pieces.
-    let events = if result.is_ok() { events } else { 0 };
-    (events, kafka.session().throttle_time_ms(), result)
-}
-
-/// Returns what [`walk`] does, but from a connection's `events`. Each call that has to wait is cancelled.
-fn events(stream: &[u8], sizes: &[u8]) -> (usize, i32, Result<Option<()>, Error>) {
-    let (mut incoming, mut outgoing) = ([0; 64], [0; 256]);
-    let mut session = BufferedSession::new(Session::new(MAX), None, &mut incoming, &mut outgoing);
-    session.session_mut().versions_mut().set(ApiKey::METADATA, 12, 12);
-    let sent = session.submit(&MetadataRequest::default()).expect("fits");
-    let peer = Peer { pieces: pieces(stream, sizes), piece: &[] };
-    let mut kafka = AsyncConnection::with_session(peer, session);
-    let (mut events, mut count) = (kafka.events(sent), 0);
-    let result = loop {
-        let Poll::Ready(next) = poll_once(events.next()) else { continue };
-        match next {
-            Ok(Some(event)) => {
-                count += usize::from(chunk(&event).is_none_or(|chunk| chunk.is_first))
-            }
-            Ok(None) => break Ok(Some(())),
-            Err(io::Error::Kafka(error))
-                if error.kind == ErrorKind::Session(SessionFault::Closed) =>
-            {
-                break Ok(None);
-            }
-            Err(io::Error::Kafka(error)) => break Err(error),
-        }
+/// Returns the number of events, the throttle time of the peer, and the result. Each call that has to wait is cancelled.
+fn events(stream: &[u8], sizes: &[u8]) -> (usize, u32, Outcome<()>) {
+    let ask = |kafka: &mut Kafka<'_, '_>| {
+        kafka.versions_mut().set(ApiKey::METADATA, 12, 12);
+        block_on(kafka.send(&MetadataRequest::default())).expect("fits")
     };
-    drop(events);
-    let count = if result.is_ok() { count } else { 0 };
-    (count, kafka.session().session().throttle_time_ms(), result)
+    // The id depends on the request. This lets a response with 0 match it.
+    let (id, mut stream) = (connected(&[], &[], 0, ask).correlation_id, stream.to_vec());
+    stream.iter_mut().skip(4).zip(id.to_be_bytes()).for_each(|(byte, mask)| *byte ^= mask);
+    connected(&stream, sizes, 64, |kafka| {
+        let sent = ask(kafka);
+        let (mut events, mut count) = (kafka.events(sent), 0);
+        let result = loop {
+            let Poll::Ready(next) = poll_once(events.next()) else { continue };
+            match next {
+                // A string may come in several chunks, so only the first chunk of a value counts.
+                Ok(Some(event)) => {
+                    count += usize::from(chunk(&event).is_none_or(|chunk| chunk.is_first))
+                }
+                Ok(None) => break Ok(()),
+                Err(error) => break Err(error),
+            }
+        };
+        // If a string turns out to be malformed, the number of its chunks depends on the pieces.
+        (if result.is_ok() { count } else { 0 }, kafka.throttle_time_ms(), result)
+    })
 }
 
 /// A transport that waits before each piece.
-struct Peer<'s, P> {
-    pieces: P,
+struct Peer<'s> {
+    pieces: Box<dyn Iterator<Item = &'s [u8]> + 's>,
     piece: &'s [u8],
 }
 
-impl<P> ErrorType for Peer<'_, P> {
+impl ErrorType for Peer<'_> {
     type Error = Infallible;
 }
 
-impl<'s, P: Iterator<Item = &'s [u8]>> Read for Peer<'s, P> {
+impl Read for Peer<'_> {
     async fn read(&mut self, buffer: &mut [u8]) -> Result<usize, Infallible> {
         if self.piece.is_empty()
             && let Some(piece) = self.pieces.next()
@@ -213,7 +166,7 @@ impl<'s, P: Iterator<Item = &'s [u8]>> Read for Peer<'s, P> {
     }
 }
 
-impl<P> Write for Peer<'_, P> {
+impl Write for Peer<'_> {
     async fn write(&mut self, bytes: &[u8]) -> Result<usize, Infallible> {
         Ok(bytes.len())
     }

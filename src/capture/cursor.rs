@@ -2,7 +2,7 @@
 
 use super::Text;
 use crate::error::ErrorKind;
-use crate::schema::FieldId;
+use crate::schema::{Field, FieldId};
 use crate::stream::{Chunk, Decoder, EventKind};
 
 /// The current event of a capture, and access to the next ones.
@@ -12,6 +12,7 @@ pub struct Cursor<'c, 'i> {
     decoder: &'c mut Decoder,
     input: &'c mut &'i [u8],
     kind: Option<EventKind<'i>>,
+    throttle_time_ms: &'c mut i32,
 }
 
 /// The role of an event in an array.
@@ -50,9 +51,28 @@ pub(super) const fn bit_of(index: u8) -> u64 {
     }
 }
 
+/// Gives all types a constant `throttle_time_ms`. The type of a response with this field also has a constant of its own with
+/// this name, which Rust prefers.
+pub trait Unthrottled {
+    /// Stands in for the field.
+    #[allow(non_upper_case_globals, reason = "named like the field")]
+    const throttle_time_ms: Field<i32> = Field::new(FieldId::NONE);
+}
+
+impl<T> Unthrottled for T {}
+
+/// Returns the bit of a structure's constant `throttle_time_ms`, or 0 if that is the one of [`Unthrottled`].
+pub const fn throttle_bit(field: FieldId) -> u64 {
+    if field.bits() == FieldId::NONE.bits() { 0 } else { bit_of(field.index()) }
+}
+
 impl<'c, 'i> Cursor<'c, 'i> {
-    pub(super) fn new(decoder: &'c mut Decoder, input: &'c mut &'i [u8]) -> Self {
-        let mut this = Self { decoder, input, kind: None };
+    pub(super) fn new(
+        decoder: &'c mut Decoder,
+        input: &'c mut &'i [u8],
+        throttle_time_ms: &'c mut i32,
+    ) -> Self {
+        let mut this = Self { decoder, input, kind: None, throttle_time_ms };
         this.advance();
         this
     }
@@ -124,6 +144,16 @@ impl<'c, 'i> Cursor<'c, 'i> {
         self.decoder.is_lenient()
             && self.is_own(level)
             && matches!(self.kind, Some(EventKind::Struct(_)))
+    }
+
+    /// Returns `true` if `index` is the field with the bit `throttle`, and keeps its value for the connection.
+    #[inline(always)]
+    pub fn takes_throttle(&mut self, index: u8, throttle: u64) -> bool {
+        let is_throttle = throttle != 0 && u32::from(index) == throttle.trailing_zeros();
+        if is_throttle && let Some(EventKind::I32(_, time_ms)) = self.kind {
+            *self.throttle_time_ms = time_ms;
+        }
+        is_throttle
     }
 
     /// Reads the bytes after the end of the message, if there are any.

@@ -141,19 +141,25 @@ macro_rules! capture {
                         self.__reset(__DEFAULT);
                     }
                     let __Of { $( $field, )* .. } = __DEFAULT;
-                    let mut index = cursor.field(level, __WANTED);
+                    const __THROTTLE: u64 = {
+                        #[allow(unused_imports, reason = "only for types without the field")]
+                        use __support::Unthrottled as _;
+                        __support::throttle_bit(<__Of>::throttle_time_ms.id())
+                    };
+                    let mut index = cursor.field(level, __WANTED | __THROTTLE);
                     loop {
+                        let is_throttle = cursor.takes_throttle(index, __THROTTLE);
                         let is_whole = $(
                             if index == const { $crate::__captured!(__Of, $field).index() } {
                                 $field.__take::<$ty>(&mut self.$field, cursor, level + 1)
                             } else
                         )* {
-                            false
+                            is_throttle
                         };
                         if !is_whole {
                             return index == __support::END;
                         }
-                        index = cursor.next_field(level, __WANTED);
+                        index = cursor.next_field(level, __WANTED | __THROTTLE);
                     }
                 }
 

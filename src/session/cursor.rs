@@ -64,7 +64,7 @@ impl Cursor {
                 return Ok(true);
             }
             debug_assert_eq!(self.unread, 0);
-            kafka.session.check()?;
+            kafka.check()?;
             let Some(piece) = kafka.piece() else { return Ok(false) };
             self.unread = piece.len();
         }

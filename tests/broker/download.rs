@@ -60,7 +60,7 @@ fn download(
         (Cut(open(&brokers()[0]).take(cut)), fetch(topic, reader.next_offset()));
     let (mut unpacker, mut flash, mut is_verified) = (Unpacker::new(&mut window), vec![], false);
     let mut chunks = reader.chunks(page).with_unpacker(&mut unpacker);
-    let on_event = |event: &Event<'_, '_>| {
+    let mut on_event = |event: &Event<'_, '_>| -> kafka_codec::Result<()> {
         while let Some(part) = chunks.next(event)? {
             if let RecordEvent::Value(Some(chunk)) = part {
                 assert_eq!(flash.len() % 256, 0);
@@ -74,12 +74,18 @@ fn download(
         let mut kafka = AsyncConnection::new(Stream(socket), "camera", incoming, outgoing);
         embassy_futures::block_on(async {
             let sent = kafka.send_pinned(Fetch::NEWEST, request).await.unwrap();
-            kafka.try_walk(sent, on_event).await
+            let mut events = kafka.events(sent);
+            while let Some(event) = events.next().await? {
+                on_event(&event)?;
+            }
+            Ok(())
         })
     } else {
         let mut kafka = Connection::new(StdStream::new(socket), "camera", incoming, outgoing);
         let sent = kafka.send_pinned(Fetch::NEWEST, request).unwrap();
-        kafka.try_walk(sent, on_event)
+        let mut events = kafka.events(sent);
+        std::iter::from_fn(|| events.next().transpose().map(|event| Ok(on_event(&event?)?)))
+            .collect()
     };
     (flash, walked.map(|()| is_verified))
 }

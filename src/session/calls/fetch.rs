@@ -103,7 +103,7 @@ impl<'t> Fetch<'t> {
         kafka: &mut BufferedSession<'_, N>,
         feed: &mut impl Feed,
     ) -> Result<Progress<bool>> {
-        kafka.session.check()?;
+        kafka.check()?;
         loop {
             if let Stage::Records = self.stage {
                 let room = kafka.arrived.capacity();

@@ -41,8 +41,7 @@ kafka_codec::capture! {
 fn connection() -> core::result::Result<(), Error<Infallible>> {
     let (mut incoming, mut outgoing) = ([0; 128], [0; 128]);
     let session = Session::<4>::new(65_536);
-    let mut session = BufferedSession::new(session, Some("x"), &mut incoming, &mut outgoing);
-    black_box(session.submit(&compose!(MetadataRequest {})).is_ok());
+    let session = BufferedSession::new(session, Some("x"), &mut incoming, &mut outgoing);
     let mut connection = Connection::with_session(Wire, session);
     connection.negotiate()?;
     let plain: &mut dyn Mechanism = &mut Plain { username: "x", password: "y" };
@@ -55,19 +54,11 @@ fn connection() -> core::result::Result<(), Error<Infallible>> {
     black_box(connection.call(&black_box(MetadataRequest::default()))?);
     let sent = connection.send(&black_box(MetadataRequest::default()))?;
     black_box(connection.receive(sent)?);
-    let walked = connection.walk(sent, |event| {
-        black_box(event.kind);
-        Ok(())
-    });
-    black_box(walked?);
     black_box(connection.events(sent).next()?);
     black_box(connection.capture::<Cluster>(sent)?);
     black_box(connection.restart(Wire));
-    let session = connection.session_mut();
-    black_box(session.response()?);
-    black_box(session.piece());
-    session.skip();
-    Err(session.close().into())
+    black_box(connection.throttle_time_ms());
+    Err(connection.session_mut().close().into())
 }
 
 fn captured(buffer: &mut [u8]) -> Result<()> {

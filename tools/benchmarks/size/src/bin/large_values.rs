@@ -12,7 +12,7 @@ use kafka_codec::api::{elect_leaders::*, fetch::*, metadata::*, sync_group::*};
 use kafka_codec::capture::heapless::{String, Vec};
 use kafka_codec::capture::{Capture, TruncatedVec};
 use kafka_codec::pinned::Nullable;
-use kafka_codec::session::{Captured, Sent, io};
+use kafka_codec::session::{Sent, io};
 use kafka_codec::{AsyncConnection, Connection, Pinned, compose};
 use size::serve::Socket;
 
@@ -106,11 +106,6 @@ macro_rules! shape {
                 fn async_capture_into(kafka: &mut AsyncKafka, sent: Awaited, kept: &mut $shape) {
                     block_on(pin!(kafka.capture_into(sent, kept)));
                 }
-                fn task(kafka: &mut Kafka, sent: Awaited) -> Outcome {
-                    let kept: $shape = kafka.run(&mut Captured::new(sent))?;
-                    black_box(&kept);
-                    Ok(())
-                }
                 fn decode() -> Outcome {
                     let kept = <$shape>::decode(size::version(), size::input())?;
                     black_box(&kept);
@@ -175,12 +170,6 @@ mod owned {
         }
         fn upload(kafka: &mut Kafka, large: &Large) -> Outcome {
             kafka.upload(ELECT, request!(*large)).map(drop)
-        }
-        fn walk(kafka: &mut Kafka, sent: Sent<FetchResponse<'static>>, &(mut large): &Large) -> Outcome {
-            kafka.walk(sent, move |_| black_box((&mut large, Ok(()))).1)
-        }
-        fn async_walk(kafka: &mut AsyncKafka, sent: Sent<FetchResponse<'static>>, &(mut large): &Large) {
-            block_on(pin!(kafka.walk(sent, move |_| black_box((&mut large, Ok(()))).1)));
         }
         fn transport(large: &Large, incoming: &mut [u8], outgoing: &mut [u8]) {
             let mut kafka = Connection::new(*large, "", incoming, outgoing);
