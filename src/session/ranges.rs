@@ -79,6 +79,7 @@ impl ApiVersions {
     }
 
     /// Returns `true` if the table has a place for this API.
+    #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
     pub(super) fn holds(api_key: ApiKey) -> bool {
         usize::try_from(api_key.0).is_ok_and(|key| key < APIS)
     }

@@ -7,11 +7,13 @@
 // PLAIN is in this file, SCRAM in `scram`, and OAUTHBEARER in `oauth`. `reply` reads the broker's responses.
 
 mod oauth;
+#[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
 mod reply;
 #[cfg(feature = "scram")]
 mod scram;
 
 pub use oauth::OauthBearer;
+#[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
 pub(crate) use reply::Reply;
 #[cfg(feature = "scram")]
 pub use scram::{

@@ -52,7 +52,7 @@ impl<const N: usize> BufferedSession<'_, N> {
         let (message, mut places) = (const { &ProduceRequest::SCHEMA }, [Place::default()]);
         let header = self.header(message, PRODUCE.version())?;
         let batch = large_batch(BatchOptions::default(), record, value);
-        let (request, space) = (request(topic, partition, batch), self.unsent.space());
+        let (request, space) = (request(topic, partition, batch), self.unsent.whole());
         let (written, _) = PRODUCE.write_request_with_gaps(&header, request, space, &mut places)?;
         self.add_call(Slot::of(message, &header), written.len, RESPONSE)?;
         let [gap] = places;
