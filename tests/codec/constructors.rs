@@ -82,6 +82,41 @@ fn the_only_partition_is_returned_unless_there_is_an_error() {
 }
 
 #[test]
+fn only_returns_the_error_of_any_partition() {
+    for (codes, expected) in [
+        ([0, 0, 0], Ok(0)),
+        ([0, 6, 3], Err(ErrorCode::NotLeaderOrFollower)),
+        ([0, 0, 3], Err(ErrorCode::UnknownTopicOrPartition)),
+    ] {
+        // The first topic has no partition, the second two, and the third one.
+        let topics = [0..0, 0..2, 2..3];
+        let partitions = [0, 1, 2].map(|index| PartitionProduceResponse {
+            index,
+            error_code: codes[index as usize],
+            ..Default::default()
+        });
+        let responses = topics.clone().map(|range| TopicProduceResponse {
+            partition_responses: Array::Items(&partitions[range]),
+            ..Default::default()
+        });
+        let response = ProduceResponse { responses: (&responses).into(), ..Default::default() };
+        assert_eq!(response.only().map(|partition| partition.index), expected);
+
+        let partitions = [0, 1, 2].map(|index| PartitionData {
+            partition_index: index,
+            error_code: codes[index as usize],
+            ..Default::default()
+        });
+        let responses = topics.map(|range| FetchableTopicResponse {
+            partitions: Array::Items(&partitions[range]),
+            ..Default::default()
+        });
+        let response = FetchResponse { responses: (&responses).into(), ..Default::default() };
+        assert_eq!(response.only().map(|partition| partition.partition_index), expected);
+    }
+}
+
+#[test]
 fn only_blames_a_quota_for_a_throttled_fetch_without_the_partition() {
     let only = |error_code, responses: &[FetchableTopicResponse<'_>]| {
         let (responses, throttle_time_ms) = (Array::Items(responses), 1);
