@@ -150,7 +150,7 @@ impl RequestIds {
 }
 
 /// A frame split into header and body.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct Frame<'a, H> {
     /// The header.
     pub header: H,
@@ -166,6 +166,18 @@ pub struct Frame<'a, H> {
     pub body_offset: u32,
     /// `true` if the frame has a body, which a [`RequestDecoder`] returns in chunks.
     is_streamed: bool,
+}
+
+// Leaves out the body, which may contain a password.
+impl<H: core::fmt::Debug> core::fmt::Debug for Frame<'_, H> {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        f.debug_struct("Frame")
+            .field("header", &self.header)
+            .field("schema", self.schema)
+            .field("version", &self.version)
+            .field("body", &format_args!("{} bytes", self.body.len()))
+            .finish_non_exhaustive()
+    }
 }
 
 impl<'a, H> Frame<'a, H> {

@@ -76,7 +76,7 @@ pub enum Framing {
 ///
 /// Passwords and other [`Secrets`] are masked in all that is printed, unless [`with_secrets`](Self::with_secrets) is
 /// called.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct Subject<'a> {
     message: &'a MessageSchema,
     version: i16,
@@ -85,6 +85,18 @@ pub struct Subject<'a> {
     has_secrets: bool,
     types: RecordTypes,
     bytes: &'a [u8],
+}
+
+// Leaves out the bytes, which may contain a password.
+impl core::fmt::Debug for Subject<'_> {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        f.debug_struct("Subject")
+            .field("message", self.message)
+            .field("version", &self.version)
+            .field("framing", &self.framing)
+            .field("bytes", &format_args!("{} bytes", self.bytes.len()))
+            .finish_non_exhaustive()
+    }
 }
 
 impl<'a> Subject<'a> {

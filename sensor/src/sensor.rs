@@ -45,7 +45,7 @@ pub struct Sensor<'a, F, B = [u8; 512]> {
 /// The step that the program has to take before it calls [`Sensor::poll`] again.
 ///
 /// If `Connect`, `Write` or `Read` fails, close the connection and call [`Sensor::disconnected`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Action<'s> {
     /// Open a connection, with TLS if the brokers expect it.
     Connect {
@@ -81,6 +81,24 @@ pub enum Action<'s> {
 }
 
 // Leaves out the bytes of `Write`, which can contain a password.
+impl core::fmt::Debug for Action<'_> {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        match *self {
+            Self::Connect { host, port, timeout_ms } => {
+                write!(f, "Connect {{ host: {host:?}, port: {port}, timeout_ms: {timeout_ms} }}")
+            }
+            Self::Write { bytes, timeout_ms } => {
+                write!(f, "Write {{ bytes: {} bytes, timeout_ms: {timeout_ms} }}", bytes.len())
+            }
+            Self::Read { timeout_ms } => write!(f, "Read {{ timeout_ms: {timeout_ms} }}"),
+            Self::Close => f.write_str("Close"),
+            Self::Sleep { millis } => write!(f, "Sleep {{ millis: {millis} }}"),
+            Self::Done => f.write_str("Done"),
+        }
+    }
+}
+
+// Leaves out the bytes of `Write`, as `Debug` does.
 #[cfg(feature = "defmt")]
 impl<'s> defmt::Format for Action<'s> {
     fn format(&self, f: defmt::Formatter<'_>) {

@@ -37,10 +37,11 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::message::Message;
 use crate::schema::MessageSchema;
 use crate::wire::varint;
+use core::fmt;
 
 macro_rules! record_types { ($($id:literal => $variant:ident($message:ident),)*) => {
     /// The decoded value of a metadata record. Later Kafka releases may add variants.
-    #[derive(Clone, Copy, Debug, PartialEq)]
+    #[derive(Clone, Copy, PartialEq)]
     #[non_exhaustive]
     pub enum MetadataRecord<'a> {
         $(
@@ -56,6 +57,22 @@ macro_rules! record_types { ($($id:literal => $variant:ident($message:ident),)*)
             /// The bytes of the message.
             body: &'a [u8],
         },
+    }
+
+    impl fmt::Debug for MetadataRecord<'_> {
+        #[inline]
+        fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            match self {
+                $(Self::$variant(record) => f.debug_tuple(stringify!($variant)).field(record).finish(),)*
+                // Leaves out the body, which may contain a password.
+                Self::Unknown { record_type, version, body } => f
+                    .debug_struct("Unknown")
+                    .field("record_type", record_type)
+                    .field("version", version)
+                    .field("body", &format_args!("{} bytes", body.len()))
+                    .finish(),
+            }
+        }
     }
 
     #[cfg(feature = "defmt")]

@@ -1,4 +1,4 @@
-//! The fields that contain secrets, which the inspector and `defmt` mask.
+//! The fields that contain secrets, which the inspector, `Debug` and `defmt` mask.
 
 use super::alter_configs::AlterableConfig;
 use super::alter_user_scram_credentials::ScramCredentialUpsertion;
@@ -29,7 +29,6 @@ impl SecretFinder {
     }
 
     /// Returns `true` if a chunk of `field` may be secret, whatever the fields before it were.
-    #[cfg(feature = "defmt")]
     pub(crate) fn may_be_secret(field: FieldId, bytes: &[u8]) -> bool {
         Self { is_password: true }.find(field, bytes, false)
     }

@@ -69,12 +69,22 @@ pub struct Parts<'b, const N: usize = 1> {
 }
 
 /// A part of a frame. [`Parts`] returns them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Part<'b> {
     /// Bytes in the buffer. There is at least one.
     Bytes(&'b [u8]),
     /// The next gap, with its length. Send exactly this number of bytes.
     Gap(usize),
+}
+
+// Leaves out the bytes, which may contain a password.
+impl core::fmt::Debug for Part<'_> {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        match self {
+            Self::Bytes(bytes) => write!(f, "Bytes({} bytes)", bytes.len()),
+            Self::Gap(len) => write!(f, "Gap({len})"),
+        }
+    }
 }
 
 impl<'b, const N: usize> Parts<'b, N> {

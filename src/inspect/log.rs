@@ -18,13 +18,20 @@ pub type RecordTypes = &'static [(u8, MessageSchema)];
 ///
 /// [`Secrets`](super::Secrets) in metadata records are masked, unless [`with_secrets`](Self::with_secrets) is called.
 /// Records that are not decoded, such as those of a newer version or in an incomplete batch, are not searched.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct Log<'a> {
     bytes: &'a [u8],
     has_secrets: bool,
     /// Empty unless the batches are those of the metadata log.
     types: RecordTypes,
     pub(super) place: Place,
+}
+
+// Leaves out the bytes, which may contain a password.
+impl core::fmt::Debug for Log<'_> {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        write!(f, "Log({} bytes)", self.bytes.len())
+    }
 }
 
 impl<'a> Log<'a> {

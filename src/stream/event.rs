@@ -1,6 +1,7 @@
 //! The events that a [`Decoder`] returns and an [`Encoder`](super::Encoder) copies.
 
 use super::{Chunk, Decoder, ValueType};
+use crate::api::secrets::SecretFinder;
 #[cfg(feature = "names")]
 use crate::error::ErrorCode;
 use crate::message::{Records, Uuid};
@@ -113,9 +114,11 @@ pub(crate) fn error_in(field: &str, value: &EventKind<'_>) -> Option<ErrorCode> 
 }
 
 /// The value of an [`Event`], or the structure or array that begins or ends with it.
+///
+/// `Display` and `Debug` [mask secrets](crate::api#logging). To print a secret too, use `Display` in the form `{:#}`.
 // After a tag of one byte, the rest of an event would be moved by an unaligned `memcpy`. On a microcontroller, that takes
 // twice as long as decoding the event. Processors with 64 bits need no such call, and are faster with the short tag.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, PartialEq)]
 #[cfg_attr(target_pointer_width = "32", repr(u32))]
 pub enum EventKind<'i> {
     /// A structure begins. This is also the first event of a message, with [`FieldId::NONE`].
@@ -186,6 +189,13 @@ impl EventKind<'_> {
         })
     }
 
+    /// Returns `true` if the event has a chunk that may be secret. An event lacks the name of its configuration, so this
+    /// includes the values of all configurations.
+    fn may_be_secret(&self) -> bool {
+        let (Self::Str(_, chunk) | Self::Bytes(_, chunk)) = self else { return false };
+        self.field().is_some_and(|field| SecretFinder::may_be_secret(field, chunk.bytes))
+    }
+
     /// Returns the kind of the value if all values of this kind have the same size.
     pub(crate) const fn fixed_kind(&self) -> Option<Kind> {
         Some(match self {
@@ -209,9 +219,32 @@ impl fmt::Debug for Event<'_, '_> {
     }
 }
 
+impl fmt::Debug for EventKind<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(field) = self.field() {
+            write!(f, "{field:?}: ")?;
+        }
+        // Passing `f` on would make `{:#?}` print secrets.
+        write!(f, "{self}")?;
+        match self {
+            Self::Str(_, chunk)
+            | Self::Bytes(_, chunk)
+            | Self::Records(_, chunk)
+            | Self::UnknownTaggedField(_, chunk)
+            | Self::Trailing(chunk)
+                if chunk.whole().is_none() =>
+            {
+                write!(f, " (is_first: {}, left: {})", chunk.is_first, chunk.left)
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
 impl fmt::Display for EventKind<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
+            _ if !f.alternate() && self.may_be_secret() => f.write_str("***"),
             Self::Struct(_) => f.write_str("struct"),
             Self::StructEnd(_) => f.write_str("end of struct"),
             Self::Array(_, count) => write!(f, "array of {count}"),

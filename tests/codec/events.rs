@@ -10,6 +10,7 @@ use kafka_codec::api::find_coordinator::FindCoordinatorRequest;
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest};
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateRequest;
+use kafka_codec::api::sync_group::SyncGroupResponse;
 use kafka_codec::schema::FieldId;
 use kafka_codec::{
     Array, Chunk, Decoder, Error, ErrorCode, ErrorKind, EventKind, Message, Mode, TaggedField,
@@ -252,7 +253,8 @@ fn values_of_all_types_print() {
         (EventKind::I64(FetchPartition::fetch_offset, 1 << 40), "int64 1099511627776"),
         (EventKind::F64(OpData::value, 0.5), "float64 0.5"),
         (EventKind::Str(FindCoordinatorRequest::key, chunk(b"\xff")), "string ff"),
-        (EventKind::Bytes(SaslAuthenticateRequest::auth_bytes, chunk(b"\x0f\xf0")), "bytes 0ff0"),
+        (EventKind::Bytes(SyncGroupResponse::assignment, chunk(b"\x0f\xf0")), "bytes 0ff0"),
+        (EventKind::Bytes(SaslAuthenticateRequest::auth_bytes, chunk(b"\x0f\xf0")), "***"),
         (EventKind::Records(PartitionProduceData::records, chunk(&[0; 61])), "records of 61 bytes"),
         (EventKind::Trailing(chunk(b"\x01")), "trailing 01"),
     ] {

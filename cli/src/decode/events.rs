@@ -31,7 +31,7 @@ fn show_section(section: &Section<'_>, show_secrets: bool, out: &mut dyn Write) 
         write!(out, "0x{start:04x}..0x{end:04x}  {:indent$}{at}{colon}", "")?;
         match secrets.find(&event.kind) && !show_secrets {
             true => writeln!(out, "{MASK}")?,
-            false => writeln!(out, "{}", event.kind)?,
+            false => writeln!(out, "{:#}", event.kind)?,
         }
         if let EventKind::Records(_, chunk) = event.kind {
             let log = subject.log(chunk.bytes);

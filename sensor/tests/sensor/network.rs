@@ -287,3 +287,9 @@ fn a_broker_that_responds_is_no_longer_reported_as_unreachable() {
     cluster.set_link(kafka_sim::Link::default().round_trip(Duration::from_millis(100)));
     assert_eq!(sensor.flush(&mut link, Duration::from_millis(250)), Err(Cause::TimedOut));
 }
+
+#[test]
+fn debug_of_an_action_leaves_out_the_bytes_to_write() {
+    let action = kafka_sensor::Action::Write { bytes: b"\0user\0password", timeout_ms: 1 };
+    assert_eq!(format!("{action:?}"), "Write { bytes: 14 bytes, timeout_ms: 1 }");
+}

@@ -149,7 +149,7 @@ fn events(schema: &MessageSchema, version: i16, mut body: &[u8]) -> Result<Vec<S
         let full_name = format!("{}.{name}", schema.name());
         let mut intended = INTENDED.iter().flat_map(|(_, fields)| *fields);
         if !intended.any(|field| *field == name || *field == full_name) {
-            events.push(format!("{name} {}", event.kind));
+            events.push(format!("{name} {:#}", event.kind));
         } else if let EventKind::Array(..) = event.kind {
             decoder.skip();
         }
