@@ -1,10 +1,11 @@
 #!/usr/bin/env -S python3 -B
-"""Fails if a released field is missing or has another default, or if programs would get other versions of a message.
+"""Fails if a released field is missing or has another default or preset, or if programs would get other versions of a message.
 
     tools/released/frozen.py [COMMIT]    COMMIT defaults to the one in tools/released/commit
 
-A released program depends on these, although versions and defaults are in no signature. The script compares the source
-text in `src/api`, without its layout, comments and file names. Needs Python 3.10 and the full Git history.
+A released program depends on these, although versions, defaults and presets are in no signature. A field may gain a
+preset, which corrects a harmful default. The script compares the source text in `src/api`, without its layout, comments
+and file names. Needs Python 3.10 and the full Git history.
 """
 
 import re
@@ -24,6 +25,11 @@ VERSIONS = 255  # The number of versions that a message can have.
 def defaults(struct: Struct) -> list[str]:
     found = ((name, re.search(r"\.default\(.*?\)(?=\.|$)", spec)) for name, spec in struct.fields.items())
     return [f"{name} with {default[0] if default else 'no .default(..)'}" for name, default in found]
+
+
+def presets(struct: Struct) -> list[str]:
+    found = ((name, re.search(r"\.preset\(.*?\)(?=\.|$)", spec)) for name, spec in struct.fields.items())
+    return [f"{name} with {preset[0]}" for name, preset in found if preset]
 
 
 def versions(struct: Struct) -> list[str]:
@@ -52,6 +58,7 @@ def limit(request: Struct) -> int:
 
 RULES: dict[Callable[[Struct], list[str]], str] = {
     defaults: "A released field stays, with its default. For another default, end the field and add a new one.",
+    presets: "A released preset stays, since programs that leave the field out rely on it.",
     versions: "A released version stays. If Kafka has dropped it, leave it out of `current`.",
     negotiated: "Set `max_negotiated` in the request's `#[api(..)]`, so that connections keep their version.",
     passed: "Set `max_negotiated` in the request's `#[api(..)]`, so that gateways pass no newer version.",
@@ -75,15 +82,21 @@ def faults(released: list[Struct], today: list[Struct]) -> list[str]:
 def test_sample() -> None:
     """Checks that the comparison finds each kind of break, and accepts compatible changes."""
     sample = """message! { #[api(1, Request, response = super::B, versions = 0..=2, unstable = 2..=2)]
-        pub struct A<'a> { pub x: i32 = since(0).default(-1).ignorable(), pub y: i8 = since(1), } }
+        pub struct A<'a> { pub x: i32 = since(0).default(-1).ignorable(), pub y: i8 = since(1),
+        pub w: i32 = since(0).preset(30_000), } }
         message! { #[api(1, Response, versions = 0..=1)] pub struct B<'a> {} }"""
     for old, new, expected in [
-        (sample, "", [defaults, versions, negotiated, passed]),
+        (sample, "", [defaults, presets, versions, negotiated, passed]),
         ("pub y: i8 = since(1),", "", [defaults]),
         ("pub y", "pub z", [defaults]),
         ("(-1)", "(-2)", [defaults]),
         (".default(-1)", "", [defaults]),
         ("since(1)", "since(1).default(1)", [defaults]),
+        ("30_000", "10_000", [presets]),
+        (".preset(30_000)", "", [presets]),
+        (".preset(", ".default(", [defaults, presets]),
+        ("30_000", "30000", []),
+        ("since(1)", "since(1).preset(1)", []),
         ("0..=1", "1..=1", [versions]),
         ("0..=2", "0..=3", [negotiated, passed]),
         (", unstable = 2..=2", "", [negotiated]),
@@ -111,7 +124,7 @@ def main() -> None:
         sys.exit("Found no definition in the release's src/api.")
     if report := faults(released, definitions.read(HERE.parent.parent)):
         sys.exit("\n".join(["Definitions in src/api differ between the release (-) and this checkout (+):", *report]))
-    print(f"All {len(released)} released structs keep their fields, defaults and negotiated versions.")
+    print(f"All {len(released)} released structs keep their fields, defaults, presets and negotiated versions.")
 
 
 if __name__ == "__main__":
