@@ -39,7 +39,7 @@
 //! in the function that encodes it.
 
 // `compose` has the macro. `source`, `borrowed` and `gap` have the values that its fields can have, and
-// `tagged` writes them as tagged fields. `defaults` lets the macro warn about fields that it leaves out.
+// `tagged` writes them as tagged fields. `defaults` lets the macro refuse to leave out required fields.
 
 mod borrowed;
 mod compose;

@@ -4,8 +4,8 @@
 //! [`structure!`](crate::structure!) build them at compile time. Nothing here reads or writes
 //! messages.
 
-// `message`, `structure` and `field` have the three levels of a schema. `kind`, `versions`, `default` and `annotation`
-// are properties of a field. `ids` identifies structures and fields, and `api_key` the APIs.
+// `message`, `structure` and `field` have the three levels of a schema. `kind`, `versions`, `default`, `preset` and
+// `annotation` are properties of a field. `ids` identifies structures and fields, and `api_key` the APIs.
 
 mod annotation;
 mod api_key;
@@ -14,6 +14,7 @@ mod field;
 mod ids;
 mod kind;
 mod message;
+mod preset;
 mod structure;
 mod versions;
 
@@ -27,5 +28,6 @@ pub(crate) use field::find_runs;
 pub use ids::{Field, FieldId, Nested, StructId};
 pub use kind::{Kind, Type};
 pub use message::{ApiSchema, MessageSchema, Role};
+pub(crate) use preset::Preset;
 pub use structure::StructSchema;
 pub use versions::Versions;

@@ -7,7 +7,7 @@ use crate::decode::{self, Form, Output};
 use crate::errors;
 use crate::input::{self, Source};
 use crate::terminal::{Out, warn};
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail};
 use kafka_codec::schema::{MessageSchema, Role};
 use kafka_codec::{ApiKey, api, inspect};
 use kafka_codec_cli::target::Target;
@@ -17,11 +17,11 @@ use std::process::ExitCode;
 
 /// Send a request to a broker, and print its response
 ///
-/// The request is the JSON of its body, in the form that `decode --as json` prints. Missing fields get their defaults,
-/// and missing lists of topics or settings mean all of them: `call localhost:9092 Metadata` lists all topics.
+/// The request is the JSON of its body, in the form that `decode --as json` prints. Missing fields get safe defaults, such
+/// as -1 for `acks`, and missing lists of topics or settings mean all of them: `call localhost:9092 Metadata` lists all topics.
 ///
-/// A warning on standard error names each missing field whose default does harm, and records without a timestamp. The
-/// request is sent unchanged. To end the warning about a field, set it, even to its default. A timestamp has to be a time.
+/// If a field without a safe default is missing, nothing is sent, and the error says what to set. A warning on standard error
+/// names records without a timestamp, and a Metadata request that can create a topic. Such a request is sent unchanged.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Args {
     /// Address of the broker, such as `localhost:9092`
@@ -64,8 +64,15 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     let version = args.version.map_or_else(|| broker.version_for(request, parse), Ok)?;
     let body = parse(version)?;
     let screen = args.output.view.screen();
+    let findings = warnings::find(request, version, &body);
+    if !findings.missing.is_empty() {
+        bail!(
+            "the request lacks fields that have no safe default\nhelp: {}",
+            findings.missing.join("\nhelp: ")
+        );
+    }
     // These come first, since the broker may close the connection or never respond.
-    for warning in warnings::find(request, version, &body) {
+    for warning in findings.warnings {
         warn(&screen.wrap(warning));
     }
     let Some((version, bytes)) = broker.call(request, version, &body)? else {
@@ -115,13 +122,10 @@ fn useful(api_key: ApiKey, version: i16) -> Json {
     }
 }
 
-/// Sets missing lists to null, which asks for everything. Kafka's default is an empty list, which asks for nothing.
+/// Sets missing lists to null, which asks for everything. These lists have no preset, and Kafka's default is an empty list.
 fn ask_for_all(api_key: ApiKey, version: i16, body: &mut Json) {
     let (parents, list) = match (api_key, version) {
-        (ApiKey::METADATA, 1..)
-        | (ApiKey::OFFSET_FETCH, 2..=7)
-        | (ApiKey::DESCRIBE_LOG_DIRS, _) => (None, "topics"),
-        (ApiKey::OFFSET_FETCH, 8..) => (Some("groups"), "topics"),
+        (ApiKey::METADATA, 1..) | (ApiKey::OFFSET_FETCH, 2..=7) => (None, "topics"),
         (ApiKey::DESCRIBE_CONFIGS, _) => (Some("resources"), "configurationKeys"),
         _ => return,
     };

@@ -14,7 +14,7 @@ use std::process::ExitCode;
 /// Encode a message or records from JSON, and print the bytes in hex
 ///
 /// Reads the JSON of a body from standard input, in the form that `decode --as json` prints. Missing fields
-/// get their defaults. Any structure can have unknown tagged fields: `"unknownTags": [{"tag": N, "hex":
+/// get their presets or defaults. Any structure can have unknown tagged fields: `"unknownTags": [{"tag": N, "hex":
 /// "..."}]`.
 ///
 /// To make a log segment from the output of `decode --records --as json`: kafka-codec encode --records <records.json |

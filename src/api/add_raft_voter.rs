@@ -15,9 +15,9 @@ mod request {
         pub struct AddRaftVoterRequest<'a> {
             /// Id of the cluster that the sender expects, for the receiver to check; null for no
             /// check.
-            pub cluster_id: Option<&'a str> = since(0).nullable_since(0),
+            pub cluster_id: Option<&'a str> = since(0).nullable_since(0).preset(None),
             /// Time after which the leader gives up and returns an error, in milliseconds.
-            pub timeout_ms: i32 = since(0),
+            pub timeout_ms: i32 = since(0).preset(30_000),
             /// Node id of the replica that becomes a voter.
             pub voter_id: i32 = since(0),
             /// Id of the log directory in which that replica keeps the metadata log.

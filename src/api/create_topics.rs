@@ -28,11 +28,11 @@ mod request {
             /// Name of the topic.
             pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Number of partitions; -1 for the broker's default (KIP-464) or for that of
-            /// `assignments`. Brokers refuse 0, the default of this field.
-            pub num_partitions: i32 = since(0),
+            /// `assignments`. Brokers refuse 0.
+            pub num_partitions: i32 = since(0).preset(-1),
             /// Number of replicas of each partition; -1 for the broker's default (KIP-464) or for
-            /// that of `assignments`. Brokers refuse 0, the default of this field.
-            pub replication_factor: i16 = since(0),
+            /// that of `assignments`. Brokers refuse 0.
+            pub replication_factor: i16 = since(0).preset(-1),
             /// Brokers for each partition; empty to let the cluster choose them.
             pub assignments: Array<'a, CreatableReplicaAssignment<'a>> = since(0),
             /// Settings that differ from the broker's defaults.
@@ -65,7 +65,7 @@ mod request {
         /// version 4.
         #[inline]
         pub fn new(name: &'a str) -> Self {
-            Self { name, num_partitions: -1, replication_factor: -1, ..Self::default() }
+            Self { name, ..Self::default() }
         }
     }
 }

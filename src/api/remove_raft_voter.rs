@@ -14,7 +14,7 @@ mod request {
         pub struct RemoveRaftVoterRequest<'a> {
             /// Id of the cluster that the sender expects, for the receiver to check; null for no
             /// check.
-            pub cluster_id: Option<&'a str> = since(0).nullable_since(0),
+            pub cluster_id: Option<&'a str> = since(0).nullable_since(0).preset(None),
             /// Node id of the voter to remove.
             pub voter_id: i32 = since(0),
             /// Id of the log directory in which that voter keeps the metadata log.

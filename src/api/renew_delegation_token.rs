@@ -16,7 +16,7 @@ mod request {
             pub hmac: &'a [u8] = since(0),
             /// Time from now until the token expires, in milliseconds; a negative value selects the
             /// broker's default.
-            pub renew_period_ms: i64 = since(0),
+            pub renew_period_ms: i64 = since(0).preset(-1),
         }
     }
 }

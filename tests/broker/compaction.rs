@@ -134,7 +134,8 @@ fn fetch(topic: &mut Topic, offset: i64) -> Vec<u8> {
         partitions: Array::Items(&partitions),
         ..Default::default()
     }];
-    let request = FetchRequest { topics: Array::Items(&topics), ..Default::default() };
+    let request =
+        FetchRequest { isolation_level: 0, topics: Array::Items(&topics), ..Default::default() };
     let response: FetchResponse<'_> = topic.leader.call(&request).expect("is answered");
     let partition = response.responses.get(0).and_then(|topic| topic.partitions.get(0));
     partition.and_then(|partition| partition.records).expect("has records").0.to_vec()

@@ -1,6 +1,6 @@
-//! Brokers treat fields that are left at their defaults as the documentation and the warnings of `compose!` say.
+//! Brokers treat Kafka's defaults as the documentation and the errors of `compose!` say, and accept the presets.
 
-/// Returns a copy of a struct in which one field has its default.
+/// Returns a copy of a struct in which one field has Kafka's default.
 macro_rules! without {
     ($right:ident, $field:ident) => {{
         let mut wrong = $right;
@@ -34,13 +34,14 @@ use kafka_codec::api::offset_fetch::{
     OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchResponse,
 };
 use kafka_codec::api::produce::{ProduceRequest, TopicProduceData};
+use kafka_codec::define::FieldType;
 use kafka_codec::record::{BatchOptions, Compression, Record};
 use kafka_codec::session::io::Error;
 use kafka_codec::{ErrorCode, ErrorKind, Message, SessionFault, compose};
 use std::time::{Duration, Instant};
 
-fn default_of<T: Default>(_: &T) -> T {
-    T::default()
+fn default_of<'a, T: FieldType<'a>>(_: &T) -> T {
+    T::DEFAULT
 }
 
 fn one_record() -> Vec<u8> {
@@ -66,16 +67,29 @@ fn api_versions_without_a_client_name_is_refused() {
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn an_empty_transactional_id_is_refused() {
     let mut kafka = connect(&brokers()[0]);
+    let right = InitProducerIdRequest::default();
+    patiently(|| check(kafka.call(&right).expect("is answered").error_code));
     let response: InitProducerIdResponse<'_> =
-        kafka.call(&InitProducerIdRequest::default()).expect("is answered");
+        kafka.call(&without!(right, transactional_id)).expect("is answered");
     assert_eq!(response.error_code, ErrorCode::InvalidRequest.code());
+}
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn a_transaction_needs_a_timeout() {
+    let mut kafka = connect_to_coordinator(1, "timed");
+    let right = InitProducerIdRequest { transactional_id: Some("timed"), ..Default::default() };
+    patiently(|| check(kafka.call(&right).expect("is answered").error_code));
+    let response = kafka.call(&without!(right, transaction_timeout_ms)).expect("is answered");
+    assert_eq!(response.error_code, ErrorCode::InvalidTransactionTimeout.code());
 }
 
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn produce_with_acks_0_is_not_answered() {
     let mut kafka = connect(&brokers()[0]);
-    assert!(!kafka.send(&ProduceRequest::default()).expect("is sent").is_answered);
+    let right = ProduceRequest::default();
+    assert!(!kafka.send(&without!(right, acks)).expect("is sent").is_answered);
     // If the broker had answered the request, this call would receive the wrong response.
     kafka.call(&MetadataRequest::default()).expect("is answered");
 }
@@ -130,7 +144,7 @@ fn fetch_with_min_bytes_0_does_not_wait() {
 
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
-fn list_offsets_asks_for_time_0_as_a_follower() {
+fn list_offsets_skips_records_with_time_0_or_as_a_follower() {
     let mut topic = Topic::create("offsets", &[1], &[]);
     let record = Record { timestamp: -1, value: Some(b"value"), ..Default::default() };
     topic.append(&[record]);
@@ -161,17 +175,17 @@ fn changes_of_topics_need_counts_and_timeouts() {
     let name = Topic::create("no-timeouts", &[1], &[]).name;
     let timed_out = Some(ErrorCode::RequestTimedOut.code());
     let topics = [DeleteTopicState { name: Some(&name), ..Default::default() }];
-    let request = DeleteTopicsRequest { topics: (&topics).into(), ..Default::default() };
-    let response: DeleteTopicsResponse<'_> = kafka.call(&request).expect("is answered");
+    let deletion = DeleteTopicsRequest { topics: (&topics).into(), ..Default::default() };
+    let response: DeleteTopicsResponse<'_> =
+        kafka.call(&without!(deletion, timeout_ms)).expect("is answered");
     assert_eq!(response.responses.get(0).map(|topic| topic.error_code), timed_out);
 
     let topic = CreatePartitionsTopic { name: &name, count: 2, ..Default::default() };
-    let without_assignments = CreatePartitionsTopic { assignments: None, ..topic };
     for (topic, timeout_ms, code) in [
-        (without_assignments, 0, timed_out),
-        (without!(without_assignments, count), 5_000, Some(ErrorCode::InvalidPartitions.code())),
-        (topic, 5_000, Some(ErrorCode::InvalidReplicaAssignment.code())),
-        (without_assignments, 5_000, Some(0)),
+        (topic, 0, timed_out),
+        (without!(topic, count), 5_000, Some(ErrorCode::InvalidPartitions.code())),
+        (without!(topic, assignments), 5_000, Some(ErrorCode::InvalidReplicaAssignment.code())),
+        (topic, 5_000, Some(0)),
     ] {
         let topics = [topic];
         let topics = (&topics).into();
@@ -179,6 +193,8 @@ fn changes_of_topics_need_counts_and_timeouts() {
         let response: CreatePartitionsResponse<'_> = kafka.call(&request).expect("is answered");
         assert_eq!(response.results.get(0).map(|topic| topic.error_code), code);
     }
+    let response = kafka.call(&deletion).expect("is answered");
+    assert_eq!(response.responses.get(0).map(|topic| topic.error_code), Some(0));
 }
 
 #[test]
@@ -202,7 +218,7 @@ fn offset_fetch_returns_offsets_only_if_topics_are_null() {
     });
 
     let group = OffsetFetchRequestGroup { group_id: "no-topics", ..Default::default() };
-    for (group, count) in [(group, 0), (OffsetFetchRequestGroup { topics: None, ..group }, 1)] {
+    for (group, count) in [(without!(group, topics), 0), (group, 1)] {
         let groups = [group];
         let request = OffsetFetchRequest { groups: (&groups).into(), ..Default::default() };
         let response: OffsetFetchResponse<'_> = kafka.call(&request).expect("is answered");

@@ -50,14 +50,15 @@ fn a_group_commits_offsets_of_a_topic() {
     delete(&mut kafka);
 }
 
-/// The documentation warns about this default.
+/// This is why the field has a preset.
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
 #[should_panic = "UNKNOWN_MEMBER_ID (25)"]
 fn members_without_a_rebalance_timeout_are_removed_at_once() {
     let group = "no-timeout";
     let mut kafka = connect_to_coordinator(0, group);
-    let default = JoinGroupRequest::default().rebalance_timeout_ms;
+    let default =
+        <JoinGroupRequest<'_> as kafka_codec::define::FieldType<'_>>::DEFAULT.rebalance_timeout_ms;
     let (member_id, generation) = join(&mut kafka, group, default);
     let still_there = ErrorCode::RequestTimedOut.code();
     patiently(|| {

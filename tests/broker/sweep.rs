@@ -69,13 +69,12 @@ fn smallest(message: &MessageSchema, version: i16) -> Vec<u8> {
             let request = ProduceRequest { acks: 1, ..smallest };
             frame::encode_request(&header, &request, &mut out)
         }
-        // For the broker, 0 in these enums means "unknown", and it closes the connection. 1 means
+        // For the broker, 0 in the enums of ACLs means "unknown", and it closes the connection. 1 means
         // ANY.
         ApiKey::DESCRIBE_ACLS => {
             let request = DescribeAclsRequest {
-                resource_type_filter: 1,
-                operation: 1,
-                permission_type: 1,
+                // Version 0 can have no other.
+                pattern_type_filter: 3,
                 ..Default::default()
             };
             frame::encode_request(&header, &request, &mut out)

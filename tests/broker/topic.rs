@@ -213,7 +213,8 @@ impl Topic {
                 partitions: (&partitions).into(),
                 ..Default::default()
             }];
-            let request = FetchRequest { topics: (&topics).into(), ..Default::default() };
+            let request =
+                FetchRequest { isolation_level: 0, topics: (&topics).into(), ..Default::default() };
             let response: FetchResponse<'_> = self.leader.call(&request).expect("is answered");
             let partition = response.responses.get(0).and_then(|topic| topic.partitions.get(0));
             let partition = partition.expect("is there");

@@ -1,6 +1,6 @@
-//! Warnings about a request that probably does not do what the user wants.
+//! Finds the required fields that a request lacks, and warns if it probably does not do what the user wants.
 
-use kafka_codec::api::HARMFUL_DEFAULTS;
+use kafka_codec::api::REQUIRED_FIELDS;
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
 use kafka_codec::record::{Batch, Compression};
 use kafka_codec::schema::{FieldId, Kind, MessageSchema, StructSchema};
@@ -9,18 +9,26 @@ use kafka_codec_cli::{names, records};
 
 const AUTO_CREATION: FieldId = MetadataRequest::allow_auto_topic_creation.id();
 
-/// Returns a line for each field that the user should set. All elements of an array share one line.
-pub(super) fn find(request: &MessageSchema, version: i16, body: &Object) -> Vec<String> {
-    let Some(version) = request.version(version) else { return Vec::new() };
-    let mut search = Search { version, lines: Vec::new() };
+/// A line for each field that the user has to set or should set. All elements of an array share one line.
+#[derive(Default)]
+pub(super) struct Findings {
+    /// The advice about each required field that the request lacks.
+    pub(super) missing: Vec<String>,
+    pub(super) warnings: Vec<String>,
+}
+
+/// Checks the body of a request.
+pub(super) fn find(request: &MessageSchema, version: i16, body: &Object) -> Findings {
+    let Some(version) = request.version(version) else { return Findings::default() };
+    let mut search = Search { version, findings: Findings::default() };
     search.visit(request.body, body, "");
-    search.lines
+    search.findings
 }
 
 /// A walk through the fields of a request.
 struct Search {
     version: u8,
-    lines: Vec<String>,
+    findings: Findings,
 }
 
 impl Search {
@@ -34,11 +42,15 @@ impl Search {
                 (None, _) if id == AUTO_CREATION && names_a_topic(object) => {
                     let remedy = if is_in_version { "" } else { ", in version 4 or newer" };
                     let reason = "otherwise, the broker can create a topic whose name is misspelt";
-                    self.add(&path, &format!("to `false`{remedy}: {reason}"));
+                    self.warn(&path, &format!("to `false`{remedy}: {reason}"));
                 }
                 (None, _) if is_in_version => {
-                    if let Some((_, advice)) = HARMFUL_DEFAULTS.iter().find(|row| row.0 == id) {
-                        self.add(&path, &for_json(advice, of));
+                    if let Some((_, advice)) = REQUIRED_FIELDS.iter().find(|row| row.0 == id) {
+                        let advice = advice.split_once("` ").map_or(*advice, |(_, rest)| rest);
+                        add(
+                            &mut self.findings.missing,
+                            format!("set `{path}` {}", for_json(advice, of)),
+                        );
                     }
                 }
                 (Some(Value::Struct(inner)), Some(child)) => {
@@ -54,18 +66,22 @@ impl Search {
                 {
                     let advice = "to the present time, in milliseconds since 1970: \
                                   a record without a timestamp stops Kafka Streams";
-                    self.add(&format!("{path}[].timestamp"), advice);
+                    self.warn(&format!("{path}[].timestamp"), advice);
                 }
                 _ => {}
             }
         }
     }
 
-    fn add(&mut self, path: &str, advice: &str) {
-        let line = format!("warning: set `{path}` {advice}\n");
-        if !self.lines.contains(&line) {
-            self.lines.push(line);
-        }
+    fn warn(&mut self, path: &str, advice: &str) {
+        add(&mut self.findings.warnings, format!("warning: set `{path}` {advice}\n"));
+    }
+}
+
+/// Adds a line unless it is there already.
+fn add(lines: &mut Vec<String>, line: String) {
+    if !lines.contains(&line) {
+        lines.push(line);
     }
 }
 
@@ -137,8 +153,10 @@ mod tests {
             ("AclPermissionType", "ALLOW", AclPermissionType::ALLOW),
             ("ScramMechanism", "SCRAM_SHA_256", ScramMechanism::SCRAM_SHA_256),
         ];
-        for (id, advice) in HARMFUL_DEFAULTS {
+        for (id, advice) in REQUIRED_FIELDS {
             let (of, _) = MESSAGES.iter().find_map(|message| message.body.find(*id)).unwrap();
+            let name = of.field_name(id.index()).unwrap();
+            assert!(advice.replace("r#", "").starts_with(&format!("set `{name}` to ")), "{advice}");
             let mut advice = for_json(advice, of);
             for (kind, name, value) in constants {
                 if advice.contains(&format!("`{kind}`")) {

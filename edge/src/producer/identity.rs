@@ -118,7 +118,7 @@ impl Identity {
         out.write(
             cx,
             &INIT_PRODUCER_ID,
-            compose!(InitProducerIdRequest { transactional_id: None }),
+            compose!(InitProducerIdRequest { transactional_id: None, transaction_timeout_ms: 0 }),
         );
         Some(ProducerIdRequest::default())
     }

@@ -330,7 +330,8 @@ impl Topic {
             [FetchPartition { fetch_offset, partition_max_bytes: 1 << 19, ..Default::default() }];
         let (topic, topic_id, partitions) = (self.name, self.id, (&partitions).into());
         let topics = [FetchTopic { topic, topic_id, partitions, ..Default::default() }];
-        let request = FetchRequest { topics: (&topics).into(), ..Default::default() };
+        let request =
+            FetchRequest { isolation_level: 0, topics: (&topics).into(), ..Default::default() };
         admin(|kafka| {
             let partition = kafka.call(&request).unwrap().responses.get(0)?.partitions.get(0)?;
             (partition.error_code == 0).then(|| partition.records.unwrap_or_default().0.to_vec())

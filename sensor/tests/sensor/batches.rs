@@ -7,6 +7,7 @@ use kafka_codec::api::fetch::*;
 use kafka_codec::record::{BatchOptions, Compression, Record, RecordBatchMut, encode_batch};
 use kafka_codec::{ApiKey, Records, Request, frame};
 use kafka_sensor::{Cause, Modem, Time};
+use kafka_sim::Cluster;
 use std::collections::VecDeque;
 use std::io;
 use test_support::seeds::stride;
@@ -91,17 +92,14 @@ impl Log {
         let cluster = cluster();
         cluster.create_topic(COMMANDS, 1);
         let mut respond = |request: &[u8]| {
+            if request[4..6] != ApiKey::FETCH.0.to_be_bytes() {
+                return None;
+            }
             let mut response = self.respond(request);
             noise(&mut response);
-            response
+            Some(response)
         };
-        let mut modem = Forger {
-            link: Link::new(&cluster),
-            respond: &mut respond,
-            response: VecDeque::new(),
-            chunk_len,
-            downloaded: 0,
-        };
+        let mut modem = Forger::new(&cluster, &mut respond, chunk_len);
         let (commands, result) =
             receive(&mut boot(&CONFIG, flash), &mut modem, 0, buffer_len, MINUTE);
         (commands, result, modem.downloaded)
@@ -112,13 +110,28 @@ fn record(value: &str) -> Record<'_> {
     Record { value: Some(value.as_bytes()), ..Record::default() }
 }
 
-/// A link that answers each Fetch in place of the cluster.
-struct Forger<'a> {
+/// Returns the response to a request, or `None` to pass the request to the cluster.
+type Respond<'a> = &'a mut dyn FnMut(&[u8]) -> Option<Vec<u8>>;
+
+/// A link that answers some requests in place of the cluster.
+pub(crate) struct Forger<'a> {
     link: Link<'a>,
-    respond: &'a mut dyn FnMut(&[u8]) -> Vec<u8>,
+    respond: Respond<'a>,
     response: VecDeque<u8>,
     chunk_len: usize,
     downloaded: usize,
+}
+
+impl<'a> Forger<'a> {
+    pub(crate) fn new(cluster: &'a Cluster, respond: Respond<'a>, chunk_len: usize) -> Self {
+        Self {
+            link: Link::new(cluster),
+            respond,
+            response: VecDeque::new(),
+            chunk_len,
+            downloaded: 0,
+        }
+    }
 }
 
 impl ErrorType for Forger<'_> {
@@ -137,11 +150,9 @@ impl Read for Forger<'_> {
 
 impl Write for Forger<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if bytes[4..6] != ApiKey::FETCH.0.to_be_bytes() {
-            return self.link.write(bytes);
-        }
+        let Some(response) = (self.respond)(bytes) else { return self.link.write(bytes) };
         self.link.sleep(10);
-        self.response = (self.respond)(bytes).into();
+        self.response = response.into();
         Ok(bytes.len())
     }
 

@@ -25,4 +25,5 @@ mod released;
 mod reset;
 mod scram;
 mod silent_chip;
+mod transactions;
 mod worn_page;

@@ -9,6 +9,9 @@ impl Encoder<'_> {
     /// Writes an event of a decoder. The events for the beginning and end of the message, and for the number
     /// of tagged fields, write nothing. After trailing bytes, no more fields can be written.
     ///
+    /// In a message or structure whose beginning is copied, an omitted field gets Kafka's default, and never a
+    /// [preset](crate::api#presets). So a list that a proxy leaves out asks for nothing.
+    ///
     /// Strings are copied without a check, so they may not be UTF-8 if the decoder is lenient.
     ///
     /// # Errors
@@ -16,8 +19,12 @@ impl Encoder<'_> {
     /// same message and version is copied, and the buffer is large enough.
     pub fn copy(&mut self, event: &EventKind<'_>) -> Result<()> {
         let done = match *event {
-            EventKind::Struct(field) if field.id() == FieldId::NONE => Some(()),
-            EventKind::Struct(field) => self.struct_begin(field.id()),
+            EventKind::Struct(field) => {
+                let is_message = field.id() == FieldId::NONE;
+                let begun = if is_message { Some(()) } else { self.struct_begin(field.id()) };
+                self.mark_as_copy();
+                begun
+            }
             EventKind::StructEnd(field) if field.id() == FieldId::NONE => Some(()),
             EventKind::StructEnd(_) => self.struct_end(),
             EventKind::Array(field, count) => self.array_begin(field, count),
@@ -48,6 +55,11 @@ impl Encoder<'_> {
             EventKind::TaggedFields(_) => Some(()),
         };
         self.outcome(done)
+    }
+
+    /// Makes the current structure a copy, whose omitted fields get no presets.
+    pub(crate) fn mark_as_copy(&mut self) {
+        self.copies |= self.level_bit();
     }
 
     /// Updates the state of the encoder for an event, but does not write the bytes of the event.
@@ -91,6 +103,7 @@ impl Encoder<'_> {
         *parent = self.at;
         self.at = Level::new(child, place);
         self.level += 1;
+        self.mark_as_copy();
         true
     }
 

@@ -51,7 +51,7 @@ fn a_configuration_needs_the_type_of_its_resource() {
 fn only_null_stands_for_all_partitions() {
     use kafka_codec::api::{describe_log_dirs::*, elect_leaders::*};
     let mut kafka = Topic::create("unlisted", &[1], &[]).leader;
-    let all = DescribeLogDirsRequest { topics: None, ..Default::default() };
+    let all = DescribeLogDirsRequest::default();
     let is_empty = |request: DescribeLogDirsRequest<'_>| {
         kafka.call(&request).unwrap().results.get(0).unwrap().topics.is_empty()
     };

@@ -1,7 +1,7 @@
 //! The defaults that keep records from consumers.
 
 use crate::topic::{Topic, Transaction, check, connect_to_coordinator, patiently};
-use kafka_codec::api::{end_txn::*, fetch::*, join_group::*, sync_group::*};
+use kafka_codec::api::{end_txn::*, fetch::*, join_group::*, list_offsets::*, sync_group::*};
 use kafka_codec::record::Record;
 use kafka_codec::{Array, ErrorCode, compose};
 
@@ -10,7 +10,8 @@ use kafka_codec::{Array, ErrorCode, compose};
 fn without_partition_max_bytes_the_second_partition_looks_empty() {
     let mut topics = ["served", "starved"].map(|name| Topic::create(name, &[1], &[]));
     topics.iter_mut().for_each(|topic| topic.append(&[Record::default()]));
-    for (partition, served) in [(FetchPartition::default(), 1), (FetchPartition::new(0, 0), 2)] {
+    let right = FetchPartition::default();
+    for (partition, served) in [(without!(right, partition_max_bytes), 1), (right, 2)] {
         let both = ["served", "starved"]
             .map(|topic| compose!(FetchTopic { topic, partitions: [partition] }));
         let response = topics[0].leader.call(&compose!(FetchRequest { topics: both })).unwrap();
@@ -24,14 +25,55 @@ fn without_partition_max_bytes_the_second_partition_looks_empty() {
 
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
+fn only_the_presets_stop_at_an_open_transaction() {
+    let mut topic = Topic::create("unfinished", &[1], &[]);
+    let transaction = Transaction::begin("unfinished", &mut topic, &[Record::default()]);
+
+    let partitions = [FetchPartition::default()];
+    let topics = [FetchTopic {
+        topic: "unfinished",
+        partitions: Array::Items(&partitions),
+        ..Default::default()
+    }];
+    let fetch = FetchRequest { topics: Array::Items(&topics), ..Default::default() };
+    let has_records = [fetch, without!(fetch, isolation_level)].map(|request| {
+        !topic.leader.call(&request).unwrap().only().unwrap().records.unwrap().0.is_empty()
+    });
+    assert_eq!(has_records, [false, true]);
+
+    let partitions = [ListOffsetsPartition::latest(0)];
+    let topics = [ListOffsetsTopic {
+        name: "unfinished",
+        partitions: Array::Items(&partitions),
+        ..Default::default()
+    }];
+    let list = ListOffsetsRequest { topics: Array::Items(&topics), ..Default::default() };
+    let ends = [list, without!(list, isolation_level), without!(list, replica_id)].map(|request| {
+        topic
+            .leader
+            .call(&request)
+            .unwrap()
+            .topics
+            .get(0)
+            .unwrap()
+            .partitions
+            .get(0)
+            .unwrap()
+            .offset
+    });
+    assert_eq!(ends, [0, 1, 1]);
+    transaction.end(&mut topic, true);
+}
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn end_txn_aborts() {
     let mut topic = Topic::create("uncommitted", &[1], &[]);
     let transaction = Transaction::begin("uncommitted", &mut topic, &[Record::default()]);
     transaction.end(&mut topic, EndTxnRequest::default().committed);
     let topics =
         [compose!(FetchTopic { topic: "uncommitted", partitions: [FetchPartition::new(0, 0)] })];
-    let request =
-        compose!(FetchRequest { max_wait_ms: 5_000, min_bytes: 1, isolation_level: 1, topics });
+    let request = compose!(FetchRequest { max_wait_ms: 5_000, min_bytes: 1, topics });
     let response = topic.leader.call(&request).unwrap();
     let partition = response.responses.get(0).unwrap().partitions.get(0).unwrap();
     assert_eq!(partition.aborted_transactions.unwrap().len(), 1);

@@ -83,6 +83,7 @@ fn acls_need_each_of_their_fields() {
         };
     }
     check_filter!(DescribeAclsRequest, describe, 2);
+    assert!(describe(DescribeAclsRequest::default()) >= Some(1));
     // The default has deleted only the literal ACL, so the prefixed one is left.
     check_filter!(DeleteAclsFilter, delete, 1);
 }
@@ -90,14 +91,22 @@ fn acls_need_each_of_their_fields() {
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn only_null_stands_for_all_owners_of_tokens() {
-    use kafka_codec::api::{create_delegation_token::*, describe_delegation_token::*};
+    use kafka_codec::api::{
+        create_delegation_token::*, describe_delegation_token::*, renew_delegation_token::*,
+    };
     let mut kafka = strict(1);
     kafka.login(&mut Plain { username: "alice", password: "alice-secret" }).unwrap();
     assert_eq!(kafka.call(&CreateDelegationTokenRequest::default()).unwrap().error_code, 0);
-    let all = DescribeDelegationTokenRequest { owners: None, ..Default::default() };
+    let all = DescribeDelegationTokenRequest::default();
     wait_until(|| kafka.call(&all).unwrap().tokens.len() == 1);
     let response = kafka.call(&without!(all, owners)).unwrap();
     assert_eq!((response.error_code, response.tokens.len()), (0, 0));
+
+    let token = kafka.call(&all).unwrap().tokens.get(0).unwrap();
+    let (hmac, expiry) = (token.hmac.to_vec(), token.expiry_timestamp);
+    let renewed =
+        kafka.call(&compose!(RenewDelegationTokenRequest { hmac: hmac.as_slice() })).unwrap();
+    assert!(renewed.error_code == 0 && renewed.expiry_timestamp_ms >= expiry, "{renewed:?}");
 }
 
 #[test]
@@ -155,8 +164,7 @@ fn a_share_group_needs_its_counts() {
     assert!(fetch(500, 0)[0].is_empty());
     assert!(!fetch(500, 500)[0].is_empty());
 
-    let all =
-        DescribeShareGroupOffsetsRequestGroup { group_id, topics: None, ..Default::default() };
+    let all = DescribeShareGroupOffsetsRequestGroup { group_id, ..Default::default() };
     let counts = [without!(all, topics), all].map(|group| {
         let request = compose!(DescribeShareGroupOffsetsRequest { groups: [group] });
         coordinator.call(&request).unwrap().groups.get(0).unwrap().topics.len()

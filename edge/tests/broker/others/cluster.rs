@@ -231,7 +231,11 @@ impl Topic {
                 let (topic, topic_id) = (self.name.as_str(), self.id);
                 let partitions = (&partitions).into();
                 let topics = [FetchTopic { topic, topic_id, partitions, ..Default::default() }];
-                let request = FetchRequest { topics: (&topics).into(), ..Default::default() };
+                let request = FetchRequest {
+                    isolation_level: 0,
+                    topics: (&topics).into(),
+                    ..Default::default()
+                };
                 let found = kafka.call(&request).unwrap().only().unwrap();
                 if fetch_offset >= found.high_watermark {
                     return values;

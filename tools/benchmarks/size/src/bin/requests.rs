@@ -35,7 +35,7 @@ fn fetch_pinned(input: &Input<'_>, buffer: &mut [u8]) -> Option<usize> {
 
 fn fetch_manual(input: &Input<'_>, buffer: &mut [u8]) -> Option<usize> {
     let mut out = Manual { buffer, len: 0 };
-    out.i32(-1).i32(500).i32(1).i32(1024).put(&[0]).i32(0).i32(-1).i32(1).string(input.topic);
+    out.i32(-1).i32(500).i32(1).i32(1024).put(&[1]).i32(0).i32(-1).i32(1).string(input.topic);
     out.i32(1).i32(input.partition).i32(-1).i64(input.offset).i64(-1).i32(1024).i32(0).finish()
 }
 
@@ -51,7 +51,7 @@ fn list_offsets_pinned(input: &Input<'_>, buffer: &mut [u8]) -> Option<usize> {
 
 fn list_offsets_manual(input: &Input<'_>, buffer: &mut [u8]) -> Option<usize> {
     let mut out = Manual { buffer, len: 0 };
-    out.i32(-1).put(&[0]).i32(1).string(input.topic);
+    out.i32(-1).put(&[1]).i32(1).string(input.topic);
     out.i32(1).i32(input.partition).i32(-1).i64(input.offset).finish()
 }
 

@@ -100,7 +100,8 @@ impl Topic<'_> {
             let partitions = [wanted];
             let partitions = (&partitions).into();
             let topics = [FetchTopic { topic: &self.name, partitions, ..Default::default() }];
-            let request = FetchRequest { topics: (&topics).into(), ..Default::default() };
+            let request =
+                FetchRequest { isolation_level: 0, topics: (&topics).into(), ..Default::default() };
             let response: FetchResponse<'_> = socket.call(12, &request);
             let found = response.responses.get(0).and_then(|topic| topic.partitions.get(0));
             let found =
