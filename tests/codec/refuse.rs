@@ -369,7 +369,7 @@ fn values_in_arrays(
         if event.index().is_some()
             && matches!(event.kind, I8(..) | I16(..) | I32(..) | I64(..) | Str(..) | Uuid(..))
         {
-            values.push((event.name(), event.kind.to_string()));
+            values.push((event.name(), format!("{:#}", event.kind)));
         }
     }
     values

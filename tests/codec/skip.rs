@@ -57,6 +57,9 @@ fn events(
         match event.kind {
             EventKind::Str(_, chunk) if !chunk.is_last() => {}
             EventKind::Str(..) => out.push(format!("{place} string")),
+            EventKind::Bytes(_, chunk) | EventKind::Records(_, chunk) => {
+                out.push(format!("{place} {chunk:?}"));
+            }
             item => out.push(format!("{place} {item:?}")),
         }
         is_skipping = skipped(&event);

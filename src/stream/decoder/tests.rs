@@ -11,6 +11,14 @@ use fastrand::Rng;
 use std::vec::Vec;
 use std::{format, vec};
 
+/// Returns an event in a form that equals itself, which a NaN does not. A float is replaced by its bits.
+fn comparable(kind: EventKind<'_>) -> (EventKind<'_>, u64) {
+    match kind {
+        EventKind::F64(field, value) => (EventKind::F64(field, 0.0), value.to_bits()),
+        _ => (kind, 0),
+    }
+}
+
 #[test]
 fn quick_and_pass_agree_with_step() {
     for_each_body(|new, body, rng| {
@@ -25,9 +33,8 @@ fn quick_and_pass_agree_with_step() {
                     1 => tested.next_kind(&mut input),
                     _ => tested.next_for_capture(&mut input),
                 };
-                // Text is compared, since a NaN does not equal itself.
                 let expected = step_past_skipped(&mut plain, &mut plain_input, skip);
-                assert_eq!(format!("{kind:?}"), format!("{expected:?}"));
+                assert_eq!(kind.map(comparable), expected.map(comparable));
                 assert_eq!((tested.error(), tested.position()), (plain.error(), plain.position()));
                 if kind.is_none() {
                     break;
@@ -56,8 +63,8 @@ fn pass_leaves_out_no_wanted_field() {
             // The fields that were passed lie in the structure of the event, or in the one that it ends.
             let is_end = matches!(kind, EventKind::StructEnd(of) if of.id() != FieldId::NONE);
             let level = tested.level + u8::from(is_end);
-            let event = format!("{kind:?}");
-            while format!("{:?}", plain.any_event(&mut plain_input).unwrap()) != event
+            let event = comparable(kind);
+            while comparable(plain.any_event(&mut plain_input).unwrap()) != event
                 || (plain.level, plain.span()) != (tested.level, tested.span())
             {
                 assert_eq!(wanted >> plain.field_at(level).unwrap().index() & 1, 0);
