@@ -10,6 +10,7 @@ use kafka_codec::api::produce::PartitionProduceData;
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateRequest;
 use kafka_codec::frame::{self, Part, RequestHeader};
 use kafka_codec::inspect::{Framing, Log, Subject};
+use kafka_codec::session::Outgoing;
 use kafka_codec::{Array, Decoder, Message, OwnedMessage, Records, encode_to_vec};
 use std::fmt::Debug;
 
@@ -91,6 +92,7 @@ fn frames_and_subjects_leave_out_their_bytes() {
     let bytes = frame::encode_request(&header, &login(), &mut buffer).unwrap();
     assert_masked(&frame::decode_request(&bytes[4..]).unwrap());
     assert_masked(&Part::Bytes(bytes));
+    assert_masked(&Outgoing { frame: bytes, correlation_id: 1, is_answered: true });
     assert_masked(&Subject::new(&SaslAuthenticateRequest::SCHEMA, 2, Framing::Body, SECRET));
     assert_masked(&Log::new(SECRET));
 }

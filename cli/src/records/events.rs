@@ -158,7 +158,7 @@ impl Lines<'_> {
             let colon = if name.is_empty() { "" } else { ": " };
             let text = match secrets.find(&event.kind) && !subject.shows_secrets() {
                 true => format!("{name}{colon}{MASK}"),
-                false => format!("{name}{colon}{}", event.kind),
+                false => format!("{name}{colon}{:#}", event.kind),
             };
             self.line(
                 start + span.start..start + span.end,

@@ -235,7 +235,7 @@ fn values(
                 assert!(can_be_padded && zeros.bytes.iter().all(|byte| *byte == 0));
                 continue;
             }
-            (_, kind) => kind.to_string(),
+            (_, kind) => format!("{kind:#}"),
         };
         if is_filtered && event.field() == MetadataResponseTopic::name {
             is_forbidden = event
