@@ -1,7 +1,8 @@
 //! A proxy between clients and brokers that needs a few KB of RAM for each connection.
 //!
 //! A [`Gateway`] passes frames of any size through one small buffer, replaces the addresses of brokers, and can filter
-//! topics. With the feature `embedded-io-async`, it also routes clients through a table of `Brokers`, and logs in for them.
+//! topics, groups and transactions. With the feature `embedded-io-async`, it also routes clients through a table of `Brokers`,
+//! and logs in for them.
 
 // This file begins each frame, and pairs responses with requests. `pipe` is the buffer of one direction, and `transit`
 // takes a frame through it. For each event, `editor` applies the `change` that `redirect` or `filter` decides on, and
@@ -35,7 +36,7 @@ use crate::frame::fixed::{API_VERSION, CORRELATION_ID};
 use crate::frame::{RequestIds, SIZE, answered_version, check_size};
 use crate::schema::{ApiKey, ApiSchema, Role};
 use crate::stream::{Event, Value};
-use filter::Lookup;
+use filter::{Query, Rules};
 use heapless::Deque;
 use pipe::Room;
 use policy::{Policy, Program};
@@ -96,8 +97,9 @@ use transit::Transit;
 /// list of brokers. If the list does not fit, it sends an upper bound, and pads the response to that size. What it removes
 /// after it has sent the size becomes padding too.
 ///
-/// Padding is an unknown tagged field, which clients skip. Metadata before version 9 has no tagged fields, and gets trailing
-/// zeros instead. For clients that reject those, take a buffer of at least the largest of these sizes:
+/// Padding is an unknown tagged field, which clients skip. Metadata before version 9 and OffsetFetch before version 6 have no
+/// tagged fields, and get trailing zeros instead. For clients that reject those, take a buffer of twice the size of any list of
+/// offsets that passes the filter, and of at least the largest of these sizes:
 ///
 /// ```text
 /// 1024
@@ -138,7 +140,7 @@ pub struct Gateway<'b, const N: usize = 8> {
 #[derive(Clone, Copy)]
 struct InFlight {
     ids: RequestIds,
-    lookup: Lookup,
+    query: Query,
     #[cfg_attr(not(feature = "embedded-io-async"), expect(dead_code))]
     recipient: Recipient,
 }
@@ -204,7 +206,7 @@ impl<'b, const N: usize> Gateway<'b, N> {
             policy: Policy {
                 find,
                 host,
-                allows: None,
+                rules: None,
                 allows_maintenance: false,
                 has_login: false,
                 merges_clients: false,
@@ -213,10 +215,11 @@ impl<'b, const N: usize> Gateway<'b, N> {
         }
     }
 
-    /// Adds a filter, with which clients can use only the topics for whose names `allows` returns `true`.
+    /// Adds a filter, with which clients can use only the topics for whose names `allows` returns `true`. The same predicate
+    /// decides on group ids and transactional ids, unless [`only_ids`](Self::only_ids) gives another.
     ///
-    /// **It protects the records of other topics.** Clients cannot write or read them, list the offsets in their logs, commit
-    /// offsets for them, or create or delete those topics.
+    /// Clients cannot write or read the records of other topics, list the offsets in their logs, commit or fetch offsets for
+    /// them, or create or delete those topics.
     ///
     /// - A request that names a forbidden topic stops the gateway, even if it also names allowed ones. A Fetch response
     ///   with a forbidden topic stops it too, since a fetch session can contain topics that the request does not name.
@@ -228,25 +231,52 @@ impl<'b, const N: usize> Gateway<'b, N> {
     /// - A list of all topics leaves the forbidden ones out. Once the allowed ones have filled the buffer, the number of
     ///   topics has been sent, so each further forbidden one becomes a placeholder: an internal topic whose name consists
     ///   of `-`. Such names are forbidden whatever `allows` says, but Metadata reports no error for them.
+    /// - A list of all offsets of a group leaves the forbidden topics out in the same way. Its placeholders have no partitions.
     /// - The gateway refuses everything that the filter cannot check: APIs and versions that are not in the table
-    ///   below, unknown tagged fields in requests, and names that are not UTF-8. The APIs for ACLs, share groups and
+    ///   below, unknown tagged fields in requests, and names or ids that are not UTF-8. The APIs for ACLs, share groups and
     ///   changes of configs are therefore unavailable even for allowed topics, as is any API or version that Kafka adds
     ///   later. Only an empty tag 0 at the top level of Metadata 9 passes, which librdkafka 2.2 sends.
     ///
     /// | Passes | APIs, with their newest version |
     /// |---|---|
-    /// | With allowed topics | Produce 12, Fetch 12, ListOffsets 11, Metadata 13, OffsetCommit 9, OffsetFetch 9, OffsetForLeaderEpoch 4, AddPartitionsToTxn 3, TxnOffsetCommit 5, CreateTopics 7, DeleteTopics 5 |
-    /// | With any subscription or assignment | JoinGroup 9, SyncGroup 5, ConsumerGroupHeartbeat 1 |
-    /// | Always | ApiVersions 5, SaslHandshake 1, SaslAuthenticate 2, FindCoordinator 6, Heartbeat 4, LeaveGroup 5, InitProducerId 5, AddOffsetsToTxn 4, EndTxn 5, DescribeCluster 2 |
+    /// | With allowed topics and ids | Produce 12, Fetch 12, ListOffsets 11, Metadata 13, OffsetCommit 9, OffsetFetch 9, OffsetForLeaderEpoch 4, AddPartitionsToTxn 3, TxnOffsetCommit 5, CreateTopics 7, DeleteTopics 5 |
+    /// | With allowed ids, and any subscription or assignment | JoinGroup 9, SyncGroup 5, ConsumerGroupHeartbeat 1, Heartbeat 4, LeaveGroup 5, InitProducerId 5, AddOffsetsToTxn 4, EndTxn 5 |
+    /// | Always | ApiVersions 5, SaslHandshake 1, SaslAuthenticate 2, FindCoordinator 6, DescribeCluster 2 |
     /// | With allowed topics, after [`allow_topic_maintenance`](Self::allow_topic_maintenance) | DeleteRecords 2, DescribeConfigs 4 |
     ///
-    /// **It does not protect the rest.** Clients can learn the names and ids of other topics, and ask for all offsets that a
-    /// group has committed. They can join any group, and use any transactional id, so they can disturb the consumers of a forbidden
-    /// topic, and end the transactions of its producers. They can create allowed topics with any settings, and delete them,
-    /// unless `find` leaves those APIs out. Use the broker's ACLs against these.
+    /// Clients can still learn the names and ids of other topics. They can create allowed topics with any settings, and delete
+    /// them, unless `find` leaves those APIs out. Use the broker's ACLs against these.
     #[must_use]
     pub fn only_topics(mut self, allows: &'b (dyn Fn(&str) -> bool + Sync)) -> Self {
-        self.policy.allows = Some(allows);
+        self.policy.rules.get_or_insert(Rules::OPEN).topics = allows;
+        self
+    }
+
+    /// Lets clients use only the group ids and transactional ids for which `allows` returns `true`, in place of those that
+    /// the predicate of [`only_topics`](Self::only_topics) allows. Without that call, this adds a filter that allows all topics.
+    ///
+    /// A client can disturb the members of an allowed group, and end the transactions of an allowed id, whichever topics
+    /// they use. So allow no id that the consumers or producers of forbidden topics have.
+    ///
+    /// - FindCoordinator passes, and a forbidden key gets the error `GroupAuthorizationFailed` or
+    ///   `TransactionalIdAuthorizationFailed`. Clients send this request before they use an id, and report its error.
+    /// - AddOffsetsToTxn with a forbidden group gets `GroupAuthorizationFailed`, since producers send it before they look for
+    ///   the group's coordinator. The broker gets it with the epoch -1, and so does not carry it out.
+    /// - Any other request with a forbidden id stops the gateway, even if it also has allowed ones. So does an id that does not
+    ///   fit into a quarter of the buffer.
+    /// - A producer without transactions has no id, and needs no permission.
+    ///
+    /// ```
+    /// # use kafka_codec::gateway::Gateway;
+    /// # let (find_api, mut buffer) = (|_| None, [0; 4096]);
+    /// let gateway: Gateway = Gateway::new(find_api, "gateway.local", &mut buffer)
+    ///     .only_topics(&|topic| topic.starts_with("plant."))
+    ///     .only_ids(&|id| id.starts_with("line-") || id == "dashboard");
+    /// ```
+    #[doc(alias("group.id", "transactional.id"))]
+    #[must_use]
+    pub fn only_ids(mut self, allows: &'b (dyn Fn(&str) -> bool + Sync)) -> Self {
+        self.policy.rules.get_or_insert(Rules::OPEN).ids = Some(allows);
         self
     }
 
@@ -314,11 +344,11 @@ impl<'b, const N: usize> Gateway<'b, N> {
                     return Ok(());
                 }
                 if transit.is_answered() || self.policy.merges_clients {
-                    let (ids, lookup) = (transit.ids, transit.lookup());
+                    let (ids, query) = (transit.ids, transit.query());
                     let recipient =
                         if transit.is_answered() { Recipient::Client } else { Recipient::Nobody };
                     // The request has begun only because there was room.
-                    _ = self.in_flight.push_back(InFlight { ids, lookup, recipient });
+                    _ = self.in_flight.push_back(InFlight { ids, query, recipient });
                 }
                 self.request = None;
             }
@@ -390,20 +420,20 @@ impl<'b, const N: usize> Gateway<'b, N> {
         } else if version > newest || (ids.api_key, version) == (ApiKey::SASL_HANDSHAKE, 0) {
             return Err(stop(StopReason::UnsupportedVersion));
         }
-        Transit::begin(&mut self.request, pipe, size, ids, (api.request, version), Lookup::All)
+        Transit::begin(&mut self.request, pipe, size, ids, (api.request, version), Query::default())
             .map_err(stop)
     }
 
     /// Begins the frame of `size` bytes at the start of the input, which has to be the response to the oldest request.
     fn begin_response(&mut self, size: usize) -> Result<(), StopReason> {
         let pipe = &mut self.responses;
-        let InFlight { ids, lookup, .. } =
+        let InFlight { ids, query, .. } =
             self.in_flight.pop_front().ok_or(StopReason::UnexpectedResponse)?;
         let body = frame_start(pipe, size).strip_prefix(&ids.correlation_id.to_be_bytes());
         let body = body.ok_or(StopReason::UnexpectedResponse)?;
         let version = answered_version(ids.api_key, ids.api_version, body);
         let api = (self.policy.find)(ids.api_key).ok_or(StopReason::UnsupportedApi)?;
-        Transit::begin(&mut self.response, pipe, size, ids, (api.response, version), lookup)
+        Transit::begin(&mut self.response, pipe, size, ids, (api.response, version), query)
     }
 }
 

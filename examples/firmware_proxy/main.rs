@@ -3,7 +3,8 @@
 //!
 //!     cargo run --release --example firmware_proxy --features std,registry -- localhost:9092 --topics plant.
 //!
-//! Then connect clients to `127.0.0.1:19000`. They can use only the topics whose names begin with `plant.`.
+//! Then connect clients to `127.0.0.1:19000`. They can use only the topics, group ids and transactional ids that begin with
+//! `plant.`.
 //!
 //! `proxy.rs` needs no `std`, and can be copied to firmware. `computer.rs` implements `Site` and `Upstream` for tokio, as
 //! firmware does for its executor and its TCP stack. It needs `embedded-io-adapters` 0.7 with the feature `tokio-1`.
@@ -29,6 +30,8 @@ usage: firmware_proxy HOST:PORT[,HOST:PORT]... [OPTION]...
   --host HOST         the address at which clients find the gateway, 127.0.0.1 by default
   --port PORT         the port that leads to any broker, 19000 by default. The 255 ports after it are for single brokers
   --topics PREFIX     allows only the topics whose names begin with PREFIX
+  --ids PREFIX        allows only the group ids and transactional ids that begin with PREFIX, by default that of --topics.
+                      An empty PREFIX allows all
   --apis basic        passes only the 17 APIs of producers, consumer groups and SASL
   --buffer BYTES      the memory for each connection, 65536 by default
   --login MECHANISM   logs in for all clients as KAFKA_USERNAME with KAFKA_PASSWORD from the environment, by PLAIN,
@@ -62,7 +65,7 @@ fn configure() -> Result<Box<Computer>, String> {
     if bootstrap::entries(list.as_bytes()).any(bootstrap::asks_for_tls) {
         return Err(format!("'{list}' asks for TLS, which this example does not have"));
     }
-    let mut proxy = Proxy { host: "127.0.0.1", prefix: None, find: api::find_api };
+    let mut proxy = Proxy { host: "127.0.0.1", prefix: None, id_prefix: None, find: api::find_api };
     let (mut port, mut buffer_len, mut credentials) = (19_000, 65_536, None);
     while let Some(name) = arguments.next() {
         match (name, arguments.next().ok_or(format!("'{name}' is not an option with a value"))?) {
@@ -72,6 +75,7 @@ fn configure() -> Result<Box<Computer>, String> {
                 port = parsed.ok_or(format!("'{text}' is not a port"))?;
             }
             ("--topics", prefix) => proxy.prefix = Some(prefix),
+            ("--ids", prefix) => proxy.id_prefix = Some(prefix),
             ("--apis", "basic") => proxy.find = proxy::find_basic_api,
             ("--buffer", text) => {
                 let parsed = text.parse().ok().filter(|len| (1_024..=1 << 24).contains(len));

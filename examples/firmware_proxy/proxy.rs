@@ -1,5 +1,5 @@
-//! The part of the gateway that is the same in firmware: the APIs and topics that pass, and a change of one field. It needs
-//! neither `std` nor an allocator.
+//! The part of the gateway that is the same in firmware: the APIs, topics and ids that pass, and a change of one field. It
+//! needs neither `std` nor an allocator.
 
 use embedded_io_async::{Read, Write};
 use kafka_codec::api::*;
@@ -14,8 +14,10 @@ const IN_FLIGHT: usize = 256;
 pub struct Proxy<'a> {
     /// The address at which clients find the gateway.
     pub host: &'a str,
-    /// The start of the names of all topics that clients may use, or `None` for no filter.
+    /// The start of the names of all topics that clients may use, or `None` for all topics.
     pub prefix: Option<&'a str>,
+    /// The start of all group ids and transactional ids that clients may use, or `None` for that of the topics.
+    pub id_prefix: Option<&'a str>,
     /// Returns the schemas of the APIs that pass.
     pub find: fn(ApiKey) -> Option<ApiSchema>,
 }
@@ -30,9 +32,14 @@ impl Proxy<'_> {
         site: &impl Site<N>,
     ) -> End {
         let allows = |topic: &str| self.prefix.is_some_and(|prefix| topic.starts_with(prefix));
-        let mut gateway = Gateway::<IN_FLIGHT>::new(self.find, self.host, buffer);
+        let allows_id = |id: &str| self.id_prefix.is_some_and(|prefix| id.starts_with(prefix));
+        let mut gateway =
+            Gateway::<IN_FLIGHT>::new(self.find, self.host, buffer).allow_topic_maintenance();
         if self.prefix.is_some() {
-            gateway = gateway.only_topics(&allows).allow_topic_maintenance();
+            gateway = gateway.only_topics(&allows);
+        }
+        if self.id_prefix.is_some() {
+            gateway = gateway.only_ids(&allows_id);
         }
         gateway.serve(client, port, upstream, site).await
     }

@@ -1,6 +1,6 @@
 //! A gateway gets any bytes from a client and from a broker. It must not stall, the broker must never get a whole request in
-//! which Java would read a forbidden topic, and the client must get no address, no records and no listed topic that the gateway
-//! should replace, refuse or leave out.
+//! which Java would read a forbidden topic or act on a forbidden id, and the client must get no address, no records, no offsets
+//! and no listed topic that the gateway should replace, refuse or leave out.
 //!
 //! The input is: the size of the chunks, the settings, the number of bytes from the client, and the bytes of both sides.
 #![no_main]
@@ -40,6 +40,8 @@ fuzz_target!(|input: &[u8]| {
     for request in frames(&outcome.broker) {
         let topics = java::topics(request).expect("Java can read each request that passes");
         assert!(!is_filtered || !topics.break_filter(allows), "{topics:?}");
+        assert!(!is_filtered || !topics.break_id_filter(allows), "{topics:?}");
+        assert!(!is_filtered || topics.ids.iter().all(|id| seen.contains(id)));
         assert!(
             !is_filtered
                 || !topics.is_acting

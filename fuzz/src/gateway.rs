@@ -1,11 +1,18 @@
 //! Checks the responses that a gateway passes.
 
 use kafka_codec::api::fetch::FetchableTopicResponse;
+use kafka_codec::api::find_coordinator::Coordinator;
 use kafka_codec::api::metadata::MetadataResponseTopic;
+use kafka_codec::api::offset_fetch::{OffsetFetchResponseTopic, OffsetFetchResponseTopics};
 use kafka_codec::exchange::{AddressPart, Addresses};
 use kafka_codec::frame::{RequestIds, ResponseHeader, answered_version};
-use kafka_codec::{ApiKey, Decoder, EventKind, Message, api};
+use kafka_codec::{ApiKey, Decoder, ErrorCode, EventKind, Message, api};
 use std::ops::RangeInclusive;
+
+const AUTHORIZATION_FAILED: [i16; 2] = [
+    ErrorCode::GroupAuthorizationFailed.code(),
+    ErrorCode::TransactionalIdAuthorizationFailed.code(),
+];
 
 /// The addresses and topics that a client may see.
 pub struct View {
@@ -42,6 +49,8 @@ impl View {
 
         let (mut decoder, mut addresses) =
             (Decoder::new(schema, version, response.len()).unwrap(), Addresses::new());
+        // This is `true` after the name of a forbidden topic or of a placeholder, and after a forbidden key.
+        let mut is_forbidden = false;
         while let Some(event) = decoder.next(&mut response).unwrap() {
             match (addresses.find(&event), event.kind) {
                 (Some((_, AddressPart::Host)), EventKind::Str(_, host)) => {
@@ -58,6 +67,25 @@ impl View {
                 {
                     assert!(name.as_str().is_some_and(allows))
                 }
+                (
+                    _,
+                    EventKind::Str(
+                        OffsetFetchResponseTopic::name | OffsetFetchResponseTopics::name,
+                        name,
+                    ),
+                ) if self.is_filtered => {
+                    let name = name.as_str().filter(|name| allows(name)).unwrap();
+                    is_forbidden = !name.is_empty() && name.bytes().all(|byte| byte == b'-');
+                }
+                (_, EventKind::I64(..)) if request.api_key == ApiKey::OFFSET_FETCH => {
+                    assert!(!is_forbidden, "a placeholder has an offset")
+                }
+                (_, EventKind::Str(Coordinator::key, key)) if self.is_filtered => {
+                    is_forbidden = !key.as_str().is_some_and(allows)
+                }
+                (_, EventKind::I16(Coordinator::error_code, code)) if is_forbidden => {
+                    assert!(AUTHORIZATION_FAILED.contains(&code))
+                }
                 _ => {}
             }
         }
@@ -65,7 +93,7 @@ impl View {
     }
 }
 
-/// Returns `true` for the topics that pass a filtered gateway.
+/// Returns `true` for the topics and ids that pass a filtered gateway.
 pub fn allows(topic: &str) -> bool {
     !topic.starts_with('s')
 }

@@ -15,15 +15,17 @@ pub(super) enum Change {
     Zero,
     /// An `i16` is lowered to this value.
     AtMost(i16),
-    /// The error code before the name of a topic becomes `TopicAuthorizationFailed`.
-    Forbid,
+    /// The `i16` with which the open bytes begin, such as the error code before the name of a topic, becomes this value.
+    Leading(i16),
+    /// A string becomes null. The open bytes are its length and its first chunk.
+    Null,
     /// The error code before a name of this length becomes 0, and the name becomes that of a placeholder.
     Disguise(usize),
     /// The array that begins has this number of elements, of which some may be left out.
     Count(u32),
     /// The current entry of an ApiVersions response is left out. If it has to stay, its minimum version becomes -1.
     LeaveOutApi,
-    /// The current topic of a Metadata response is left out. If it has to stay, it gets a [`Disguise`](Self::Disguise).
+    /// The current topic of a list, whose name has this length, is left out. If it has to stay, it becomes a placeholder.
     LeaveOutTopic(usize),
     /// A host and a port become the gateway's host and this port.
     Address(u16),
@@ -33,7 +35,7 @@ pub(super) enum Change {
     EmptyIfHarmless(FieldId),
     /// The tagged array that begins is removed, and padding takes its place among the tagged fields.
     RemoveTagged(FieldId),
-    /// The array or element that is being removed ends with the open bytes.
+    /// The open bytes are removed. They are the end of an array or element, or a further chunk of a string.
     Remove,
     /// The message has this number of tagged fields, to which the padding adds one.
     CountPadding(u32),

@@ -1,14 +1,14 @@
 //! Asks the parts of the gateway what happens to each event of a message, and changes its bytes.
 
 use super::change::Change;
-use super::filter::{Filter, PLACEHOLDER};
+use super::filter::{self, Filter, PLACEHOLDER};
 use super::outgoing::{Count, MAX_PADDING_HEAD, Outgoing};
 use super::pipe::Pipe;
 use super::policy::{Policy, Route};
 use super::redirect::Redirect;
 use super::stop::StopReason;
 use crate::api::api_versions::{ApiVersion, ApiVersionsResponse};
-use crate::api::metadata::{MetadataResponse, MetadataResponseTopic};
+use crate::api::metadata::MetadataResponseTopic;
 use crate::api::produce::ProduceRequest;
 use crate::api::sasl_authenticate::SaslAuthenticateResponse;
 use crate::api::sasl_handshake::SaslHandshakeResponse;
@@ -25,6 +25,8 @@ pub(super) struct Editor {
     pub(super) outgoing: Outgoing,
     redirect: Redirect,
     pub(super) filter: Filter,
+    /// The deepest level at which an event other than a string can cause a change.
+    depth: u8,
     removing: Removing,
     /// The number of elements of the array that can lose some.
     count: Count,
@@ -66,6 +68,7 @@ impl Editor {
             outgoing: Outgoing::Held { size },
             redirect: Redirect::new(schema, size),
             filter: Filter::default(),
+            depth: filter::depth(schema.api_key),
             removing: Removing::Nothing,
             count: Count::default(),
             newest: -1,
@@ -95,7 +98,7 @@ impl Editor {
     ) -> Result<(), StopReason> {
         match event.kind {
             EventKind::UnknownTaggedField(tag, _)
-                if policy.allows.is_some() && self.schema.role == Role::Request =>
+                if policy.rules.is_some() && self.schema.role == Role::Request =>
             {
                 Err(StopReason::UnknownTag(tag))
             }
@@ -123,8 +126,8 @@ impl Editor {
         match event.kind {
             Str(..) | UnknownTaggedField(..) => false,
             Struct(_) | Null(_) => true,
-            // The other rules are about the message itself and its brokers, topics, resources or APIs.
-            _ if event.level() > 1 => true,
+            // The other rules are about the message itself and its brokers, groups, topics, resources or APIs.
+            _ if event.level() > self.depth => true,
             Array(..) | Bool(..) | I8(..) | I16(..) | Uuid(..) => false,
             _ => !self.is_removing() && !self.can_grow(),
         }
@@ -213,8 +216,10 @@ impl Editor {
             }
             _ => {}
         }
-        match (self.redirect.decide(event, open, route)?, policy.allows) {
-            (Change::None, Some(allows)) => self.filter.decide(event, open, self.version, allows),
+        match (self.redirect.decide(event, open, route)?, &policy.rules) {
+            (Change::None, Some(rules)) => {
+                (rules.decide)(&mut self.filter, event, open, self.version, rules)
+            }
             // The field has come twice, and only one field of padding can take its place.
             (Change::RemoveTagged(field), _) if self.outgoing.slack() > 0 => {
                 let (kind, offset) = (ErrorKind::TagOrder { tag: 0 }, event.span().start as u32);
@@ -242,10 +247,9 @@ impl Editor {
             Change::Zero => pipe.open_mut().fill(0),
             Change::Count(count) => self.count = Count::new(pipe, count),
             Change::LeaveOutApi | Change::LeaveOutTopic(_) if self.stays_held(pipe) => {
-                self.removing = Removing::Element(match change {
-                    Change::LeaveOutApi => ApiVersionsResponse::api_keys.id(),
-                    _ => MetadataResponse::topics.id(),
-                });
+                self.removing = Removing::Element(
+                    self.filter.list.unwrap_or(ApiVersionsResponse::api_keys.id()),
+                );
                 let is_flexible = self.is_flexible();
                 self.outgoing.decrement(pipe, &mut self.count, is_flexible);
                 return Ok(());
@@ -253,14 +257,21 @@ impl Editor {
             Change::LeaveOutApi => overwrite_end(pipe.open_mut(), &(-1_i16).to_be_bytes()),
             Change::LeaveOutTopic(len) | Change::Disguise(len) => {
                 pipe.open_mut().iter_mut().rev().take(len).for_each(|byte| *byte = PLACEHOLDER);
-                overwrite_error(pipe, ErrorCode::None);
+                // Only in Metadata, the name follows an error code.
+                if self.schema.api_key == ApiKey::METADATA {
+                    overwrite_start(pipe, ErrorCode::None.code());
+                }
             }
             Change::AtMost(most) => {
                 if let Some(old) = pipe.open_mut().last_chunk_mut() {
                     *old = i16::from_wire(*old).min(most).to_be_bytes();
                 }
             }
-            Change::Forbid => overwrite_error(pipe, ErrorCode::TopicAuthorizationFailed),
+            Change::Leading(value) => overwrite_start(pipe, value),
+            Change::Null => {
+                let null: &[u8] = if self.is_flexible() { &[0] } else { &[0xff; 2] };
+                self.outgoing.replace(pipe, &[null])?;
+            }
             Change::Address(port) => self.write_address(pipe, host, port)?,
             Change::EmptyIfHarmless(_) if !self.can_shrink_without_zeros(pipe) => {}
             Change::Empty(field) | Change::EmptyIfHarmless(field) => {
@@ -329,10 +340,10 @@ impl Editor {
     }
 }
 
-/// Overwrites the error code with which the open bytes begin.
-fn overwrite_error(pipe: &mut Pipe<'_>, error: ErrorCode) {
+/// Overwrites the `i16` with which the open bytes begin.
+fn overwrite_start(pipe: &mut Pipe<'_>, value: i16) {
     if let Some(old) = pipe.open_mut().first_chunk_mut() {
-        *old = error.code().to_be_bytes();
+        *old = value.to_be_bytes();
     }
 }
 

@@ -1,6 +1,6 @@
 //! The settings of a gateway, and the program's closures.
 
-use super::filter;
+use super::filter::{self, Rules};
 use crate::error::ErrorCode;
 use crate::schema::{ApiKey, ApiSchema};
 use crate::stream::{Event, Value};
@@ -9,7 +9,8 @@ use crate::stream::{Event, Value};
 pub(super) struct Policy<'b> {
     pub(super) find: fn(ApiKey) -> Option<ApiSchema>,
     pub(super) host: &'b str,
-    pub(super) allows: Option<&'b Allows<'b>>,
+    /// The rules of the filter, if there is one.
+    pub(super) rules: Option<Rules<'b>>,
     /// `true` if the filter lets DeleteRecords and DescribeConfigs pass.
     pub(super) allows_maintenance: bool,
     /// `true` if the gateway logs in for the current client.
@@ -24,7 +25,6 @@ pub(super) struct Program<'p> {
     pub(super) inspect: &'p mut Inspect<'p>,
 }
 
-pub(super) type Allows<'b> = dyn Fn(&str) -> bool + Sync + 'b;
 pub(super) type Route<'p> = dyn FnMut(i32, &str, i32) -> Option<u16> + 'p;
 type Inspect<'p> = dyn FnMut(&Event<'_, '_>) -> Result<Option<Value<'static>>, ErrorCode> + 'p;
 
@@ -35,7 +35,7 @@ impl Policy<'_> {
         if (self.has_login || self.merges_clients) && (is_sasl(key) || is_for_tokens(key)) {
             return None;
         }
-        let checked = if self.allows.is_some() {
+        let checked = if self.rules.is_some() {
             filter::newest(api.request, self.allows_maintenance)
         } else {
             i16::MAX

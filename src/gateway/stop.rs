@@ -49,7 +49,7 @@ pub enum StopReason {
     NoPort(i32),
     /// The response does not belong to the oldest request in flight, or there is no such request.
     UnexpectedResponse,
-    /// The start of the frame, a host or the name of a topic does not fit into its part of the buffer.
+    /// The start of the frame, a host, or a name or id that the filter checks does not fit into its part of the buffer.
     BufferTooSmall,
     /// With the gateway's host, a string or the frame would be longer than Kafka allows.
     TooLong,
@@ -58,6 +58,9 @@ pub enum StopReason {
     Overrun,
     /// The request asks for the configs of a resource of this type, and the filter allows only those of topics.
     ForbiddenResource(i8),
+    /// The filter forbids a group id or transactional id of the request, or that id is not UTF-8. A FindCoordinator request
+    /// for any other type of key has this reason too.
+    ForbiddenId,
 }
 
 impl fmt::Display for Stop {
@@ -80,6 +83,7 @@ impl fmt::Display for StopReason {
             Self::UnsupportedApi => f.write_str("the gateway does not pass this API"),
             Self::UnsupportedVersion => f.write_str("the gateway does not pass this version"),
             Self::ForbiddenTopic => f.write_str("the filter forbids one of its topics"),
+            Self::ForbiddenId => f.write_str("the filter forbids its group id or transactional id"),
             Self::ForbiddenResource(kind) => {
                 write!(f, "the filter allows only topics, and no resource of type {kind}")
             }
@@ -92,7 +96,7 @@ impl fmt::Display for StopReason {
                 f.write_str("it does not belong to the oldest request: is the peer a Kafka broker?")
             }
             Self::BufferTooSmall => f.write_str(
-                "the start of the frame, a host or a topic's name does not fit: use a larger buffer",
+                "the start of the frame, a host, a topic's name or an id does not fit: use a larger buffer",
             ),
             Self::TooLong => f.write_str("it would be too long with the gateway's host"),
             Self::Overrun => {

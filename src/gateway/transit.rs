@@ -1,7 +1,7 @@
 //! Takes one frame through a pipe: decodes it, and decides when its bytes may leave.
 
 use super::editor::{Editor, max_growth};
-use super::filter::Lookup;
+use super::filter::Query;
 use super::pipe::{Pipe, Room};
 use super::policy::{Policy, Program};
 use super::stop::StopReason;
@@ -26,7 +26,7 @@ pub(super) struct Transit {
 
 impl Transit {
     /// Begins the frame of `size` bytes at the start of the pipe's input, which has arrived up to its correlation id.
-    /// For a response, `lookup` is that of its request.
+    /// For a response, `query` is that of its request.
     // Writes to `place`, since returning a value of this size would leave two copies of it on the stack.
     pub(super) fn begin(
         place: &mut Option<Self>,
@@ -34,7 +34,7 @@ impl Transit {
         size: usize,
         ids: RequestIds,
         (schema, version): (&'static MessageSchema, i16),
-        lookup: Lookup,
+        query: Query,
     ) -> Result<(), StopReason> {
         let (header, id, id_end) = match schema.role {
             Role::Request => (
@@ -52,7 +52,7 @@ impl Transit {
             schema.header_version(version).ok_or(StopReason::UnsupportedVersion)?;
         let decoder = Decoder::new(header, header_version, size).map_err(StopReason::Malformed)?;
         let mut editor = Editor::new(schema, version, size);
-        editor.filter.lookup = lookup;
+        editor.filter.query = query;
         place
             .insert(Self { ids, decoder, editor, size, header_len: 0 })
             .decoder
@@ -73,9 +73,9 @@ impl Transit {
         self.editor.outgoing.is_held()
     }
 
-    /// Returns the way in which a Metadata request has chosen its topics, if there is a filter.
-    pub(super) fn lookup(&self) -> Lookup {
-        self.editor.filter.lookup
+    /// Returns the facts of a request that the filter needs for its response.
+    pub(super) fn query(&self) -> Query {
+        self.editor.filter.query
     }
 
     /// Turns as much of the pipe's input into output as it can. Returns `true` at the end of the frame.

@@ -4,11 +4,13 @@
 mod addresses;
 mod filter;
 mod flow;
+mod ids;
 mod java;
 mod leaks;
 mod link;
 mod lists;
 mod max_negotiated;
+mod offsets;
 mod properties;
 mod refusals;
 mod serve;

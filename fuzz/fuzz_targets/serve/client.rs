@@ -4,10 +4,11 @@ use crate::choices::Choices;
 use crate::socket::{Peer, Segment};
 use crate::with_size;
 use crate::world::World;
+use kafka_codec::api::find_coordinator::FindCoordinatorRequest;
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use kafka_codec::frame::RequestHeader;
 use kafka_codec::schema::{MessageSchema, Role};
-use kafka_codec::{ApiKey, Message, Records, api};
+use kafka_codec::{ApiKey, Message, Records, api, patch};
 use kafka_codec_fuzz::corrupt;
 use std::ops::RangeInclusive;
 
@@ -89,6 +90,11 @@ fn request(choices: &Choices, key: ApiKey, version: i16, id: i32) -> Vec<u8> {
         ApiKey::PRODUCE => produce(choices, version),
         _ => choices.body(schema, version),
     };
+    // A random type of key would hardly ever pass the filter.
+    patch(schema, version, &mut body, |event| {
+        event.get(FindCoordinatorRequest::key_type).map(|kind| kind.rem_euclid(3).into())
+    })
+    .expect("a valid body");
     if choices.fault() {
         body = corrupt(schema, version, &body, &mut choices.rng());
     }

@@ -80,6 +80,7 @@ fn check(world: &World, client: &Client, uplink: &Uplink<'_>, end: End) {
     for request in uplink.client_requests() {
         let topics = java::topics(request).expect("Java can read each request that passes");
         assert!(!world.is_filtered || !topics.break_filter(allows), "{topics:?}");
+        assert!(!world.is_filtered || !topics.break_id_filter(allows), "{topics:?}");
     }
     assert!(!client.received.windows(PASSWORD.len()).any(|bytes| bytes == PASSWORD.as_bytes()));
 }
@@ -124,6 +125,10 @@ fn check_progress(world: &World, client: &Client, uplink: &Uplink<'_>, end: End,
     match end {
         End::Closed | End::Idle => {
             assert_eq!(uplink.client_requests().count(), client.requests.len(), "{end}")
+        }
+        End::Stopped(stop) if world.is_filtered && stop.reason == StopReason::ForbiddenId => {
+            let refused = java::topics(&client.requests[arrived.len()][4..]).unwrap();
+            assert!(refused.break_id_filter(allows), "{refused:?}");
         }
         End::Stopped(stop) if world.is_filtered => assert!(
             matches!(stop.reason, StopReason::ForbiddenTopic | StopReason::UnknownTag(_)),

@@ -8,7 +8,7 @@ use crate::api::header::RequestHeader;
 use crate::message::Message;
 use crate::schema::{FieldId, MessageSchema, StructSchema};
 
-/// The reviewed tags of requests. Each acts on no topic, or names its topics in fields that are in `TOPICS`.
+/// The reviewed tags of requests. Each names any topic or id that it acts on in a field that is in `TOPICS` or `IDS`.
 const TAGS: &[FieldId] = &[fetch::FetchRequest::cluster_id.id()];
 
 /// Returns `true` if all tags of a request and of its header are in [`TAGS`], up to the version `newest`.

@@ -1,8 +1,8 @@
-//! Makes a maintainer decide for each new field that could take a topic past the filter.
+//! Makes a maintainer decide for each new field that could take a topic, a group or a transaction past the filter.
 
-use super::{TOPICS, newest};
+use super::{IDS, TOPICS, newest};
 use crate::api::find_api;
-use crate::schema::{ApiKey, Entity, Kind, StructSchema};
+use crate::schema::{ApiKey, Entity, FieldId, Kind, StructSchema};
 use std::collections::BTreeSet;
 use std::format;
 use std::string::String;
@@ -19,38 +19,76 @@ const HARMLESS: &[&str] = &[
     "OffsetForLeaderTopicResult.topic",
     "TopicProduceResponse.name",
     "TxnOffsetCommitResponseTopic.name",
-    // The subscriptions and offsets of a group give no access to records.
+    // The subscriptions of a group give no access to records or offsets.
     "ConsumerGroupHeartbeatRequest.subscribed_topic_names",
     "ConsumerGroupHeartbeatRequest.subscribed_topic_regex",
-    "OffsetFetchResponseTopic.name",
-    "OffsetFetchResponseTopics.name",
 ];
 
-fn add_unchecked(of: &StructSchema, newest: i16, unchecked: &mut BTreeSet<String>) {
+/// The fields that look like group ids or transactional ids, and need no check.
+const HARMLESS_IDS: &[&str] = &[
+    // The response repeats the groups of its request.
+    "OffsetFetchResponseGroup.group_id",
+    // These are the names of configs.
+    "DescribeConfigsResource.configuration_keys",
+];
+
+/// Returns `true` if the field with this index in a structure needs a review. The name is empty unless the field has strings.
+type IsSuspect = fn(&StructSchema, u8, &str) -> bool;
+
+/// Adds the suspect fields up to the version `newest` that are not among `checked`.
+fn add_unchecked(
+    of: &StructSchema,
+    newest: i16,
+    (is_suspect, checked): (IsSuspect, &[FieldId]),
+    unchecked: &mut BTreeSet<String>,
+) {
     let rows = of.fields().iter().zip(0..);
     for (row, index) in rows.filter(|(row, _)| i16::from(row.versions().first) <= newest) {
         let name = of.field_name(index).unwrap_or_default();
-        let is_topic = matches!(of.annotation(index).entity, Some(Entity::TopicName))
-            || row.kind() == Kind::Str && (name.contains("topic") || of.has_topics(name));
-        if is_topic && !TOPICS.contains(&of.field_id(index)) {
+        let text = if row.kind() == Kind::Str { name } else { "" };
+        if is_suspect(of, index, text) && !checked.contains(&of.field_id(index)) {
             unchecked.insert(format!("{}.{name}", of.name()));
         }
         if let Some(child) = of.child(row) {
-            add_unchecked(child, newest, unchecked);
+            add_unchecked(child, newest, (is_suspect, checked), unchecked);
         }
     }
 }
 
-#[test]
-fn each_topic_that_passes_is_checked_or_harmless() {
+/// Returns the suspect fields of the messages that pass which are neither `checked` nor `harmless`.
+fn unreviewed(is_suspect: IsSuspect, checked: &[FieldId], harmless: &[&str]) -> BTreeSet<String> {
     let mut unchecked = BTreeSet::new();
     for api in (0..).map_while(|key| find_api(ApiKey(key))) {
         for message in [api.request, api.response] {
-            add_unchecked(message.body, newest(api.request, true), &mut unchecked);
+            let newest = newest(api.request, true);
+            add_unchecked(message.body, newest, (is_suspect, checked), &mut unchecked);
         }
     }
-    for field in HARMLESS {
-        assert!(unchecked.remove(*field), "{field} need not be in `HARMLESS`");
+    for field in harmless {
+        assert!(unchecked.remove(*field), "{field} need not be listed as harmless");
     }
-    assert!(unchecked.is_empty(), "list {unchecked:#?} in `TOPICS` or in `HARMLESS`");
+    unchecked
+}
+
+#[test]
+fn each_topic_that_passes_is_checked_or_harmless() {
+    let is_topic: IsSuspect = |of, index, name| {
+        matches!(of.annotation(index).entity, Some(Entity::TopicName))
+            || name.contains("topic")
+            || of.has_topics(name)
+    };
+    let fields = unreviewed(is_topic, &TOPICS, HARMLESS);
+    assert!(fields.is_empty(), "list {fields:#?} in `TOPICS` or in `HARMLESS`");
+}
+
+#[test]
+fn each_group_id_and_transactional_id_that_passes_is_checked_or_harmless() {
+    let is_id: IsSuspect = |of, index, name| {
+        matches!(of.annotation(index).entity, Some(Entity::GroupId | Entity::TransactionalId))
+            // An instance id names a member within its group.
+            || name != "group_instance_id"
+                && ["group", "transaction", "txn", "key"].iter().any(|word| name.contains(word))
+    };
+    let fields = unreviewed(is_id, &IDS, HARMLESS_IDS);
+    assert!(fields.is_empty(), "list {fields:#?} in `IDS` or in `HARMLESS_IDS`");
 }

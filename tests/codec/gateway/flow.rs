@@ -17,7 +17,8 @@ fn advance(gateway: &mut Gateway<'_>) {
 }
 
 fn beats(count: i32) -> (Vec<u8>, Vec<Vec<u8>>) {
-    let requests = (0..count).flat_map(|id| encode(4, id, &HeartbeatRequest::default()));
+    let beat = HeartbeatRequest { group_id: "plant.g", ..Default::default() };
+    let requests = (0..count).flat_map(|id| encode(4, id, &beat));
     (
         requests.collect(),
         (0..count).map(|id| encode(4, id, &HeartbeatResponse::default())).collect(),
@@ -66,6 +67,11 @@ fn a_header_can_be_larger_than_the_buffer() {
     let id = "c".repeat(30_000);
     let header = RequestHeader::of(&ProduceRequest::SCHEMA, 9, 0, Some(&id));
     let body = ProduceRequest { transactional_id: Some(&id), ..Default::default() };
+    let request = with_size(&[&header.encode_to_vec(2).unwrap(), &body.encode_to_vec(9).unwrap()]);
+    assert_eq!(pass(gateway(&mut [0; 1024]), &request, &[], 700).broker, request);
+
+    // A filter has to hold the transactional id, but not the client id.
+    let body = ProduceRequest { transactional_id: Some("plant.t"), ..body };
     let request = with_size(&[&header.encode_to_vec(2).unwrap(), &body.encode_to_vec(9).unwrap()]);
     assert_eq!(pass(filtered(&mut [0; 1024]), &request, &[], 700).broker, request);
 }

@@ -1,13 +1,20 @@
-//! Finds the topics of a request as Kafka's Java classes would, also in malformed bytes. It shares only the schemas with
-//! the gateway, and knows topics by the names of their fields. The fuzz target `gateway` shares this file.
+//! Finds the topics and ids of a request as Kafka's Java classes would, also in malformed bytes. It shares only the schemas
+//! with the gateway, and knows both by the names of their fields. The fuzz target `gateway` shares this file.
 
 use kafka_codec::schema::{FieldSchema, Kind, StructSchema};
 use kafka_codec::{ApiKey, api};
 
-/// The topics of a request.
+/// The topics, groups and transactions of a request.
 #[derive(Debug, Default)]
 pub(crate) struct Topics {
     pub(crate) names: Vec<String>,
+    /// All group ids and transactional ids.
+    pub(crate) ids: Vec<String>,
+    /// The ids on which a broker can act. It only looks up the keys of FindCoordinator, and refuses AddOffsetsToTxn with the
+    /// epoch -1.
+    pub(crate) acting_ids: Vec<String>,
+    /// `true` if the request asks for a coordinator that is not one of groups or transactions.
+    pub(crate) has_other_key: bool,
     /// `true` if the request has the id of a topic.
     pub(crate) has_id: bool,
     /// `true` if the request has a resource that is no topic.
@@ -25,6 +32,11 @@ impl Topics {
         self.is_acting
             && (self.has_id || self.has_other_resource || !self.names.iter().all(is_allowed))
     }
+
+    /// Returns `true` if the request may act on any group or transaction but those that `allows` allows.
+    pub(crate) fn break_id_filter(&self, allows: impl Fn(&str) -> bool) -> bool {
+        self.has_other_key || !self.acting_ids.iter().all(|id| allows(id))
+    }
 }
 
 pub(crate) fn is_placeholder(name: &str) -> bool {
@@ -33,8 +45,7 @@ pub(crate) fn is_placeholder(name: &str) -> bool {
 
 /// Returns the topics of a frame without its size, or `None` if a broker cannot read it.
 pub(crate) fn topics(frame: &[u8]) -> Option<Topics> {
-    let mut reader =
-        Reader { bytes: frame, version: 0, is_flexible: false, topics: Topics::default() };
+    let mut reader = Reader { bytes: frame, ..Reader::default() };
     let (key, version) = (ApiKey(reader.number(2)? as i16), reader.number(2)? as i16);
     let schema = api::find_api(key)?.request;
     reader.topics.is_answered = true;
@@ -58,10 +69,13 @@ pub(crate) fn topics(frame: &[u8]) -> Option<Topics> {
     Some(reader.topics)
 }
 
+#[derive(Default)]
 struct Reader<'a> {
     bytes: &'a [u8],
     version: u8,
     is_flexible: bool,
+    /// `true` after the epoch -1 in an AddOffsetsToTxn request.
+    is_void: bool,
     topics: Topics,
 }
 
@@ -128,6 +142,8 @@ impl<'a> Reader<'a> {
     fn field(&mut self, of: &'static StructSchema, row: &FieldSchema, index: u8) -> Option<()> {
         let name = of.field_name(index)?;
         let is_topic = of.has_topics(name) || name.starts_with("resource_name");
+        let is_key = of.name() == "FindCoordinatorRequest";
+        let is_id = is_key || name == "group_id" || name.ends_with("transactional_id");
         let count = if row.is_array() { self.length(4)? } else { 1 };
         if count > self.bytes.len() as i32 && row.is_array() {
             return None;
@@ -146,11 +162,21 @@ impl<'a> Reader<'a> {
                     if is_topic && len >= 0 {
                         self.topics.names.push(String::from_utf8_lossy(bytes).into());
                     }
+                    if is_id && len >= 0 {
+                        self.topics.ids.push(String::from_utf8_lossy(bytes).into());
+                        if !is_key && !self.is_void {
+                            self.topics.acting_ids.push(String::from_utf8_lossy(bytes).into());
+                        }
+                    }
                 }
                 kind => {
                     let bytes = self.take(kind.size().into())?;
                     self.topics.has_id |= is_topic;
                     self.topics.has_other_resource |= name == "resource_type" && bytes != [2];
+                    self.topics.has_other_key |= name == "key_type" && bytes[0] > 1;
+                    self.is_void |= (of.name(), name)
+                        == ("AddOffsetsToTxnRequest", "producer_epoch")
+                        && bytes == [0xff; 2];
                     self.topics.is_answered &= name != "acks" || bytes != [0, 0];
                     if name == "allow_auto_topic_creation" {
                         self.topics.is_acting = bytes != [0];

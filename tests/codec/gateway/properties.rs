@@ -3,9 +3,12 @@
 use super::link::{self, HOST, Outcome, PORT, frames};
 use super::{addresses, frame_of, java, reason};
 use fastrand::Rng;
+use kafka_codec::api::add_offsets_to_txn::AddOffsetsToTxnRequest;
 use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
 use kafka_codec::api::describe_configs::DescribeConfigsResource;
+use kafka_codec::api::find_coordinator::FindCoordinatorRequest;
 use kafka_codec::api::metadata::{MetadataRequest, MetadataResponse, MetadataResponseTopic};
+use kafka_codec::api::offset_fetch::{OffsetFetchResponse, OffsetFetchResponseGroup};
 use kafka_codec::api::{self, MESSAGES};
 use kafka_codec::exchange::{AddressPart, Addresses};
 use kafka_codec::gateway::{Gateway, StopReason};
@@ -27,6 +30,9 @@ const WITH_ADDRESSES: [ApiKey; 7] = [
 
 /// Each host that `Addresses` finds begins with this, which no other random value contains.
 const REAL: &str = "REAL";
+
+/// The predicates of a filter for topics and for ids.
+type Rules<'a> = [&'a (dyn Fn(&str) -> bool + Sync); 2];
 
 /// Three requests of one API and version, and their responses.
 struct Trial {
@@ -78,13 +84,13 @@ impl Trial {
         Self { api, version, requests, responses, random }
     }
 
-    fn run(&mut self, allows: Option<&(dyn Fn(&str) -> bool + Sync)>) -> Outcome {
+    fn run(&mut self, rules: Option<Rules<'_>>) -> Outcome {
         // A random name has up to 520 bytes, and only the filter keeps one from a request.
-        let least = if allows.is_some() { 2_100 } else { 1_024 };
+        let least = if rules.is_some() { 2_100 } else { 1_024 };
         let mut buffer = vec![0xa5; self.random.usize(least..=4_096)];
         let mut gateway = Gateway::<2>::new(api::find_api, HOST, &mut buffer);
-        if let Some(allows) = allows {
-            gateway = gateway.only_topics(allows).allow_topic_maintenance();
+        if let Some([topics, ids]) = rules {
+            gateway = gateway.only_topics(topics).only_ids(ids).allow_topic_maintenance();
         }
         let most = [3, 40, 5_000][self.random.usize(..3)];
         let chunk = || self.random.usize(1..=most);
@@ -106,15 +112,49 @@ impl Trial {
             } else if is_filtered && self.asks_for_all_topics(&self.requests[id]) {
                 self.check_list(sent, got);
                 continue;
+            } else if is_filtered && self.api.request.api_key == ApiKey::OFFSET_FETCH {
+                self.check_offsets(sent, got);
+                continue;
             }
             assert_eq!(sent[..4], got[..4]);
             let values = |frame, is_original| {
                 let body =
                     frame::decode_response(self.api.response, self.version, frame).unwrap().body;
+                if is_original && is_filtered {
+                    let body = self.filter_by_ids(&self.requests[id], body);
+                    return values(self.api.response, self.version, &body, true, true);
+                }
                 values(self.api.response, self.version, body, is_original, is_filtered)
             };
             assert_eq!(values(got, false), values(sent, true));
         }
+    }
+
+    /// Returns the body of a response with Kafka's errors for the forbidden ids of its request.
+    fn filter_by_ids(&self, request: &[u8], body: &[u8]) -> Vec<u8> {
+        if ![ApiKey::FIND_COORDINATOR, ApiKey::ADD_OFFSETS_TO_TXN]
+            .contains(&self.api.request.api_key)
+        {
+            return body.to_vec();
+        }
+        let ids = java::topics(&request[4..]).unwrap().ids;
+        let mut is_forbidden = ids.last().is_some_and(|id| !allows_id(id));
+        let request = frame::decode_request_with(&request[4..], api::find_api).unwrap();
+        let key_type = request.decode::<FindCoordinatorRequest>().map_or(0, |it| it.key_type);
+        let code: i16 = if key_type == 1 { 53 } else { 30 };
+        let mut copy = vec![0; body.len()];
+        let len = transcode(self.api.response, self.version, body, &mut copy, |event| {
+            match (event.name(), event.kind) {
+                ("key", EventKind::Str(_, key)) => is_forbidden = !allows_id(key.as_str().unwrap()),
+                ("error_code", _) if is_forbidden => return Edit::Replace(code.into()),
+                ("error_message", _) if is_forbidden && self.version < 4 => {
+                    return Edit::Null;
+                }
+                _ => {}
+            }
+            Edit::Keep
+        });
+        copy[..len.unwrap()].to_vec()
     }
 
     fn decode<'a, M: Message<'a>>(&self, frame: &'a [u8]) -> M {
@@ -146,6 +186,26 @@ impl Trial {
         let is_usable = |api: &ApiVersion| api.min_version != -1 || api.max_version > -1;
         assert!(got.api_keys.iter().filter(is_usable).eq(expected.filter(is_usable)));
         assert_eq!(ApiVersionsResponse { api_keys: sent.api_keys, ..got }, sent);
+    }
+
+    /// Checks that the client gets the offsets of all allowed topics, and besides them only placeholders without partitions.
+    fn check_offsets(&self, sent: &[u8], got: &[u8]) {
+        assert_eq!(sent[..4], got[..4]);
+        let [sent, got] = [sent, got].map(|frame| self.decode::<OffsetFetchResponse>(frame));
+        let is_real = |name, partitions| !java::is_placeholder(name) || partitions > 0;
+        let is_kept = |name| allows(name) && !java::is_placeholder(name);
+        let real = got.topics.iter().filter(|it| is_real(it.name, it.partitions.len()));
+        assert!(real.eq(sent.topics.iter().filter(|it| is_kept(it.name))));
+        assert_eq!(got.groups.len(), sent.groups.len());
+        for (got, sent) in got.groups.iter().zip(sent.groups.iter()) {
+            let real = got.topics.iter().filter(|it| is_real(it.name, it.partitions.len()));
+            assert!(real.eq(sent.topics.iter().filter(|it| is_kept(it.name))));
+            assert_eq!(OffsetFetchResponseGroup { topics: sent.topics, ..got }, sent);
+        }
+        assert_eq!(
+            (got.throttle_time_ms, got.error_code),
+            (sent.throttle_time_ms, sent.error_code)
+        );
     }
 
     /// Checks that a list has all allowed topics, and besides them only placeholders.
@@ -185,6 +245,9 @@ fn body(schema: &MessageSchema, version: i16, random: &mut Rng) -> Vec<u8> {
                 if random.usize(..4) > 0 =>
             {
                 Edit::Replace(2_i8.into())
+            }
+            (_, EventKind::I8(FindCoordinatorRequest::key_type, _)) if random.usize(..8) > 0 => {
+                Edit::Replace(random.i8(0..=1).into())
             }
             // This error would announce a body in version 0.
             (_, EventKind::I16(_, 35)) if schema.api_key == ApiKey::API_VERSIONS => {
@@ -254,6 +317,10 @@ fn allows(topic: &str) -> bool {
     topic.len() % 16 != 3
 }
 
+fn allows_id(id: &str) -> bool {
+    id.len() % 8 != 2
+}
+
 #[test]
 fn only_addresses_and_versions_change() {
     let (mut addresses, mut padded) = (0, 0);
@@ -269,18 +336,25 @@ fn only_addresses_and_versions_change() {
 }
 
 #[test]
-fn no_request_with_a_forbidden_topic_arrives_whole() {
-    let (mut passed, mut forbidden) = (0, 0);
+fn no_request_with_a_forbidden_topic_or_id_arrives_whole() {
+    let (mut passed, mut forbidden, mut forbidden_ids) = (0, 0, 0);
     for_each_trial(|mut trial| {
-        let outcome = trial.run(Some(&allows));
+        let outcome = trial.run(Some([&allows, &allows_id]));
         let arrived = frames(&outcome.broker);
         for (request, sent) in arrived.iter().zip(&trial.requests) {
             let topics = java::topics(request).unwrap();
             assert!(!topics.break_filter(allows), "{topics:?}");
-            // Only the flag that creates topics can differ.
+            assert!(!topics.break_id_filter(allows_id), "{topics:?}");
+            // Only the flag that creates topics, or the epoch before a forbidden group, can differ.
             let changed = request.iter().zip(&sent[4..]).filter(|(new, old)| new != old).count();
-            let creates = java::topics(&sent[4..]).unwrap().break_filter(allows);
-            assert_eq!((request.len() + 4, changed), (sent.len(), usize::from(creates)));
+            let original = java::topics(&sent[4..]).unwrap();
+            let mut expected = usize::from(original.break_filter(allows));
+            if original.break_id_filter(allows_id) {
+                let frame = frame::decode_request_with(&sent[4..], api::find_api).unwrap();
+                let epoch = frame.decode::<AddOffsetsToTxnRequest>().unwrap().producer_epoch;
+                expected += epoch.to_be_bytes().iter().filter(|byte| **byte != 0xff).count();
+            }
+            assert_eq!((request.len() + 4, changed), (sent.len(), expected));
             passed += topics.names.len();
         }
         trial.check_responses(&outcome, true);
@@ -291,6 +365,11 @@ fn no_request_with_a_forbidden_topic_arrives_whole() {
                     java::topics(&trial.requests[arrived.len()][4..]).unwrap().break_filter(allows)
                 );
                 forbidden += 1;
+            }
+            (StopReason::ForbiddenId, Role::Request) => {
+                let topics = java::topics(&trial.requests[arrived.len()][4..]).unwrap();
+                assert!(topics.break_id_filter(allows_id));
+                forbidden_ids += 1;
             }
             (StopReason::ForbiddenTopic, _) => assert_eq!(stop.api_key, ApiKey::FETCH),
             (StopReason::UnsupportedApi | StopReason::UnsupportedVersion, _) => {
@@ -303,10 +382,11 @@ fn no_request_with_a_forbidden_topic_arrives_whole() {
         passed > 1_000 && forbidden > 100,
         "{passed} topics passed, {forbidden} were forbidden"
     );
+    assert!(forbidden_ids > 30, "{forbidden_ids} ids were forbidden");
 }
 
 #[test]
-fn in_damaged_requests_the_filter_sees_the_topics_that_java_reads() {
+fn in_damaged_requests_the_filter_sees_the_topics_and_ids_that_java_reads() {
     let (mut passed, mut malformed) = (0, 0);
     for_each_trial(|mut trial| {
         let Trial { requests, responses, random, .. } = &mut trial;
@@ -316,17 +396,21 @@ fn in_damaged_requests_the_filter_sees_the_topics_that_java_reads() {
             let at = random.usize(12..requests[0].len().max(13)).min(requests[0].len() - 1);
             requests[0][at] = [0, 1, 2, 0x7f, 0x80, 0xff, random.u8(..)][random.usize(..7)];
         }
-        let seen = Mutex::new(Vec::new());
-        let outcome = trial.run(Some(&|topic| {
-            seen.lock().unwrap().push(topic.to_owned());
+        let (seen, seen_ids) = (Mutex::new(Vec::new()), Mutex::new(Vec::new()));
+        let note = |list: &Mutex<Vec<String>>, name: &str| {
+            list.lock().unwrap().push(name.to_owned());
             true
-        }));
+        };
+        let outcome = trial.run(Some([&|topic| note(&seen, topic), &|id| note(&seen_ids, id)]));
         malformed += usize::from(matches!(reason(&outcome), Some(StopReason::Malformed(_))));
         let arrived = frames(&outcome.broker);
         assert_eq!(arrived.is_empty(), outcome.stop.is_some());
-        if let Some(topics) = arrived.first().map(|request| java::topics(request).unwrap())
-            && topics.is_acting
-        {
+        let Some(topics) = arrived.first().map(|request| java::topics(request).unwrap()) else {
+            return;
+        };
+        assert!(!topics.has_other_key);
+        assert_eq!(topics.ids, seen_ids.into_inner().unwrap());
+        if topics.is_acting {
             assert!(!topics.has_other_resource);
             assert_eq!(topics.names, seen.into_inner().unwrap());
             passed += topics.names.len();

@@ -4,7 +4,7 @@ use super::{
     Address, Delivery, End, Gate, List, Listed, Phase, Relay, Site, StandIn, merges_clients,
 };
 use crate::frame::RequestIds;
-use crate::gateway::filter::Lookup;
+use crate::gateway::filter::Query;
 use crate::gateway::policy::is_sasl;
 use crate::gateway::redirect::names_brokers;
 use crate::gateway::serve::step::Exit;
@@ -84,7 +84,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     /// Asks for the list of brokers. The response passes the gateway like any other, and is then dropped.
     pub(super) fn ask(&mut self, site: &impl Site<B>) {
         let request =
-            InFlight { ids: LIST_IDS, lookup: Lookup::ByName, recipient: Recipient::Gateway };
+            InFlight { ids: LIST_IDS, query: Query::by_name(), recipient: Recipient::Gateway };
         let result = self.gateway.in_flight.push_back(request);
         debug_assert!(result.is_ok(), "the gateway asks only while there is room");
         let had_failed = site.with_brokers(|brokers| brokers.has_failed(self.port));

@@ -108,7 +108,7 @@ fn the_example_keeps_up_with_50_requests_a_second_at_200_ms() {
     let requests = sent_ms.clone().map(|at| (at, record(1)));
     let mut client =
         Socket::new(&world, Client::timed([(0, record(1))].into_iter().chain(requests)));
-    let proxy = example::Proxy { host: HOST, prefix: None, find: api::find_api };
+    let proxy = example::Proxy { host: HOST, prefix: None, id_prefix: None, find: api::find_api };
     let end = world.run(proxy.serve(&mut [0; 2_048], (&mut client, FIRST), &mut &world, &world));
     let served = client.finish(end);
     assert_eq!((served.end, served.response_ms.len()), (End::Closed, 501));

@@ -1,9 +1,10 @@
-//! Shows that the gateway's filter sees the topics that Kafka's own classes read, also in damaged requests. Java writes each
-//! request that has passed again in its usual form, and the filter has to see the same topics in both.
+//! Shows that the gateway's filter sees the topics and ids that Kafka's own classes read, also in damaged requests. Java
+//! writes each request that has passed again in its usual form, and the filter has to see the same ones in both.
 
 use crate::{Result, hex, unhex};
 use kafka_codec::api::constants::ConfigResource;
 use kafka_codec::api::describe_configs::DescribeConfigsResource;
+use kafka_codec::api::find_coordinator::FindCoordinatorRequest;
 use kafka_codec::frame::RequestHeader;
 use kafka_codec::gateway::Gateway;
 use kafka_codec::{ApiKey, Message as _, api, patch};
@@ -18,14 +19,14 @@ const BYTES: [u8; 6] = [0, 1, 2, 0x7f, 0x80, 0xff];
 const DAMAGED: usize = 100;
 /// The minimum number of damaged requests with topics that Java reads.
 const LEAST: u32 = 5_000;
-/// The number of APIs whose topics the filter checks.
-const APIS: usize = 13;
+/// The number of APIs whose topics or ids the filter checks.
+const APIS: usize = 22;
 
 /// A Metadata request with the one unknown tag that passes, and a second topic in the bytes after it.
 const EMPTY_TAG: &str = "3\t9\t02026100010000010000026200010000";
 
-/// Reads lines with an API key, a version and a body. Prints each damaged form of the request that has topics and passes
-/// the filter, without its size.
+/// Reads lines with an API key, a version and a body. Prints each damaged form of the request that has topics or ids, and
+/// passes the filter, without its size.
 pub(crate) fn write() -> Result<ExitCode> {
     let mut out = io::BufWriter::new(io::stdout().lock());
     for line in io::stdin().lock().lines().chain([Ok(EMPTY_TAG.into())]) {
@@ -35,9 +36,11 @@ pub(crate) fn write() -> Result<ExitCode> {
         };
         let schema = api::find_api(ApiKey(api_key.parse()?)).ok_or("no such API")?.request;
         let (version, mut body) = (version.parse()?, unhex(body).ok_or("no hex")?);
-        // A random type of resource would hardly ever pass.
+        // A random type of resource or key would hardly ever pass.
         patch(schema, version, &mut body, |event| {
-            event.get(DescribeConfigsResource::resource_type).map(|_| ConfigResource::TOPIC.into())
+            let resource = event.get(DescribeConfigsResource::resource_type);
+            let key = event.get(FindCoordinatorRequest::key_type);
+            resource.map(|_| ConfigResource::TOPIC).or(key.map(|kind| kind & 1)).map(Into::into)
         })?;
         let mut header = vec![0; 100];
         let header_version = schema.header_version(version).ok_or("no such version")?;
@@ -88,7 +91,7 @@ pub(crate) fn read() -> Result<ExitCode> {
     Ok(if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Returns the topics that a filter is asked about, or `None` if the request does not pass although it allows all.
+/// Returns the topics and ids that a filter is asked about, or `None` if the request does not pass although it allows all.
 fn topics(frame: &[u8]) -> Option<Vec<String>> {
     let (seen, mut buffer) = (Mutex::new(Vec::new()), [0; 8_192]);
     let allows = |topic: &str| seen.lock().map(|mut seen| seen.push(topic.to_owned())).is_ok();
