@@ -42,11 +42,13 @@ without_tls='/^\[tls/,/^$/d' without_sasl='/^\[sasl/,/^$/d'
 accepts '' --all-features
 accepts "$without_tls; $without_sasl"
 accepts "$without_tls; s/\"SCRAM-SHA-256\"/\"PLAIN\"/; s/plant\.\*/*/"
-accepts "$without_sasl"
+accepts "$without_sasl; s/^ids.*/ids = []/"
 accepts 's/"SCRAM-SHA-256"/"SCRAM-SHA-512"/'
 refuses '/^topics/d' "missing field \`topics\`"
 refuses 's/^topics.*/topics = []/' "\`topics\` is empty"
 refuses 's/plant\.\*/*.plant/' "is neither a topic's name"
+refuses '/^ids/d' "Below \`topics\`, add a line such as: ids = ["
+refuses 's/"dashboard"/"*board"/' "in \`ids\` is neither an id"
 refuses 's/^\[tls/[ssl/' "unknown field \`ssl\`"
 refuses 's/:9093/:99999/' 'must be a list such as'
 refuses "$without_tls; s|kafka-2|SASL_SSL://&|" '[tls] is missing'

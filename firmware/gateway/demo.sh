@@ -3,7 +3,8 @@
 #
 #   firmware/gateway/demo.sh
 #
-# Clients connect to 127.0.0.1:19000, and can use the topics that begin with "plant.". Missing tools are installed first.
+# Clients connect to 127.0.0.1:19000, and can use the topics and groups that begin with "plant.".
+# Missing tools are installed first.
 set -euo pipefail
 [ $# = 0 ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 root=$(realpath "$(dirname "$0")/../..")
@@ -40,6 +41,7 @@ cat >settings.toml <<END
 brokers = "$secure"
 host = "127.0.0.1"
 topics = ["plant.*"]
+ids = ["plant.*"]
 time_server = "10.0.2.2"
 time_port = $time_port
 tls = { ca = "ca.pem", algorithms = ["P256"] }

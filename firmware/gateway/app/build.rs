@@ -18,12 +18,20 @@ struct Settings {
     sockets: Option<u32>,
     connections: Option<u32>,
     topics: Vec<String>,
+    // This is required. Serde's error for a missing field would not say what to write.
+    ids: Option<Vec<String>>,
     time_server: Option<String>,
     time_port: Option<NonZeroU16>,
     wifi: Option<Wifi>,
     tls: Option<Tls>,
     sasl: Option<Sasl>,
 }
+
+const NO_IDS: &str = "\
+`ids` is missing. It lists the values of `group.id` and `transactional.id` that clients can use.
+Below `topics`, add a line such as: ids = [\"plant.*\", \"dashboard\"]
+Write ids = [] if the site has no consumer groups and no transactions.
+Write ids = [\"*\"] to let clients use any id, even those of the cluster's other applications.";
 
 fn main() {
     let project = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
@@ -59,7 +67,15 @@ impl Settings {
             sockets <= 64 || option_env!("SMOLTCP_IFACE_NEIGHBOR_CACHE_COUNT").is_some(),
             "more than 64 `sockets` need SMOLTCP_IFACE_NEIGHBOR_CACHE_COUNT=256 in the environment",
         )?;
-        let is_allowed = condition(&self.topics)?;
+        ensure(!self.topics.is_empty(), "`topics` is empty; [\"*\"] allows all topics")?;
+        let is_allowed =
+            condition(&self.topics, firmware_settings::is_topic).map_err(|pattern| {
+                format!("{pattern:?} in `topics` is neither a topic's name nor its start and a *")
+            })?;
+        let is_id = |id: &str| !id.is_empty() && !id.contains('*');
+        let is_allowed_id = condition(&self.ids.ok_or(NO_IDS)?, is_id).map_err(|pattern| {
+            format!("{pattern:?} in `ids` is neither an id nor its start and a *")
+        })?;
         let time_server = firmware_settings::time_server(self.time_server, self.time_port)?;
         // The trial `firmware` checks the sizes for plaintext and P-256. The last is an estimate: RSA adds up to 45 KB.
         let stack_size = match &self.tls {
@@ -76,7 +92,8 @@ impl Settings {
             pub const SOCKETS: usize = {sockets};
             /// The bytes of stack that these settings need on a Cortex-M4, without those of a board's driver and interrupts.
             pub const STACK_SIZE: usize = {stack_size};
-            pub fn is_allowed(topic: &str) -> bool {{ {is_allowed} }}"
+            pub fn is_allowed(_name: &str) -> bool {{ {is_allowed} }}
+            pub fn is_allowed_id(_name: &str) -> bool {{ {is_allowed_id} }}"
         );
         if cfg!(feature = "wifi") {
             code += &self.wifi.ok_or("the table [wifi] is missing")?.code()?;
@@ -93,19 +110,17 @@ impl Settings {
     }
 }
 
-/// Returns an expression that is `true` if `topic` matches one of the patterns.
-fn condition(patterns: &[String]) -> Result<String> {
-    ensure(!patterns.is_empty(), "`topics` is empty; [\"*\"] allows all topics")?;
+/// Returns an expression that is `true` if `_name` matches one of the patterns, or else the first invalid pattern.
+fn condition(patterns: &[String], is_name: fn(&str) -> bool) -> Result<String> {
     let compare = |pattern: &String| match pattern.strip_suffix('*') {
-        Some(start) if start.is_empty() || firmware_settings::is_topic(start) => {
-            Ok(format!("topic.starts_with({start:?})"))
+        Some(start) if start.is_empty() || is_name(start) => {
+            Ok(format!("_name.starts_with({start:?})"))
         }
-        None if firmware_settings::is_topic(pattern) => Ok(format!("topic == {pattern:?}")),
-        _ => {
-            Err(format!("{pattern:?} in `topics` is neither a topic's name nor its start and a *"))
-        }
+        None if is_name(pattern) => Ok(format!("_name == {pattern:?}")),
+        _ => Err(pattern.clone()),
     };
-    Ok(patterns.iter().map(compare).collect::<Result<Vec<_>>>()?.join(" || "))
+    let comparisons = patterns.iter().map(compare).collect::<Result<Vec<_>>>()?;
+    Ok(if comparisons.is_empty() { "false".into() } else { comparisons.join(" || ") })
 }
 
 fn mechanism(Sasl { mechanism, username, password }: Sasl) -> String {

@@ -20,8 +20,9 @@ pub async fn run(shared: &'static Shared, index: usize) {
     let mut buffer = [0; 2_048];
     let mut memory = uplink::Memory::EMPTY;
     let mut uplink = uplink::Uplink::new(shared, index, &mut memory).await;
-    let mut gateway: Gateway<IN_FLIGHT> =
-        Gateway::new(apis::find, settings::HOST, &mut buffer).only_topics(&settings::is_allowed);
+    let mut gateway: Gateway<IN_FLIGHT> = Gateway::new(apis::find, settings::HOST, &mut buffer)
+        .only_topics(&settings::is_allowed)
+        .only_ids(&settings::is_allowed_id);
     loop {
         let port = clients.until(|pool, _| pool.poll_wanted(index)).await;
         let cut = clients.until(|pool, _| pool.poll_cut(index));

@@ -172,12 +172,13 @@ fn beside_forbidden_requests(setup: Setup) {
 
 fn beside_more_members_than_connections(setup: Setup) {
     Setup { sensors: 2, interval_ms: 30_000, ..setup }.run(async move |site| {
-        let request = frame(1, &FindCoordinatorRequest { key: "group", ..Default::default() });
+        let request =
+            frame(1, &FindCoordinatorRequest { key: "plant.group", ..Default::default() });
         let body = Peer::new(site, setup.port).await.ask(&request).await.unwrap();
         let port = FindCoordinatorResponse::decode(1, &body).unwrap().port as u16;
         let protocols = [JoinGroupRequestProtocol { name: "range", ..Default::default() }];
         let request = JoinGroupRequest {
-            group_id: "group",
+            group_id: "plant.group",
             session_timeout_ms: 300_000,
             rebalance_timeout_ms: 300_000,
             protocol_type: "consumer",
