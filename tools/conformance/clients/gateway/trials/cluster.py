@@ -112,6 +112,13 @@ class Cluster:
         producer.flush(PATIENCE)
         assert results == [None] * len(topics), results
 
+    def commit(self, group: str, topics: list[str]) -> None:
+        """Commits an offset for the first partition of each topic."""
+        admin = AdminClient(self._settings)
+        offsets = ConsumerGroupTopicPartitions(group, [TopicPartition(topic, 0, 1) for topic in topics])
+        result = admin.alter_consumer_group_offsets([offsets])[group].result(PATIENCE)
+        assert not any(partition.error for partition in result.topic_partitions), result.topic_partitions
+
     def committed(self, groups: list[str]) -> dict[str, int]:
         """Returns the sum of the committed offsets of each group."""
         admin, totals = AdminClient(self._settings), {}

@@ -1,4 +1,4 @@
-"""Runs clients through a gateway that allows only the topics whose names begin with "plant.", beside 200 forbidden topics.
+"""Runs clients through a gateway that allows only the topics and ids that begin with "plant.", beside 200 forbidden topics.
 
 Arguments: WORK_DIR
 """
@@ -14,12 +14,16 @@ from pathlib import Path
 
 from aiokafka import AIOKafkaProducer
 from cluster import Cluster
+from confluent_kafka import ConsumerGroupTopicPartitions
+from confluent_kafka.admin import AdminClient
 from processes import PATIENCE, Client, Gateway, wait_until
 
 CLIENTS = ["aiokafka", "kafkajs", "kafka-go", "librdkafka", "java-4.4"]
 WITHOUT_PATTERNS = ["kafka-go"]
 FORBIDDEN = [f"secret.{number}" for number in range(200)]
 PARTITIONS = 3
+GROUP_ERROR = "group.?authorization.?failed|GroupAuthorizationException"
+TRANSACTION_ERROR = "transactional.?id.?authorization"
 SMALL_BUFFER = ["--buffer", "2048"]
 
 
@@ -61,7 +65,7 @@ class Trial:
             named = [entry for entry in listed if not re.fullmatch("-+", entry)]
             assert sorted(named) == sorted(self.allowed), f"{run} is wrong about {set(named) ^ self.allowed}"
 
-            client.send(f"subscribe {run} {topic}")
+            client.send(f"subscribe plant.{run} {topic}")
             values = [f"{run}-{number}" for number in range(2 * PARTITIONS)]
             for number, value in enumerate(values):
                 client.send(f"produce {topic} {number % PARTITIONS} {value}")
@@ -76,7 +80,7 @@ class Trial:
         if name not in WITHOUT_PATTERNS:
             with ExitStack() as stack:
                 client = Client(stack, name, self.work / f"{run}-pattern.log", address)
-                client.send(f"match {run}-pattern .*")
+                client.send(f"match plant.{run}-pattern .*")
                 # Each topic has a record with its name.
                 client.wait_until(lambda: (self.allowed | set(values)) - client.read, "the records of all allowed topics")
                 assert not client.read & set(FORBIDDEN), f"{run} has read forbidden records."
@@ -123,9 +127,66 @@ class Trial:
         for name in ("librdkafka", "java-4.4"):
             with ExitStack() as stack:
                 client = Client(stack, name, self.work / f"{name}-848.log", address)
-                client.send(f"broker-match {client.name} (plant.admin|{FORBIDDEN[0]})")
+                client.send(f"broker-match plant.{client.name} (plant.admin|{FORBIDDEN[0]})")
                 client.wait_until(lambda client=client: client.read ^ {"plant.admin"}, "the allowed record")
         print("With KIP-848, librdkafka and Java read the allowed topic of a pattern that also matches a forbidden one.")
+
+    def forbidden_group(self, address: str) -> None:
+        classic = [(name, "subscribe") for name in [*CLIENTS, "franz-go", "java-3.9"]]
+        for name, command in [*classic, ("librdkafka", "broker-match"), ("java-4.4", "broker-match")]:
+            with ExitStack() as stack:
+                client = Client(stack, name, self.work / f"{name}-{command}-forbidden.log", address)
+                client.send(f"{command} payroll plant.admin")
+                # kafkajs logs the cause, and reports only its effect, as it does with a broker's own refusal.
+                client.wait_for_error("Failed to find group coordinator" if name == "kafkajs" else GROUP_ERROR)
+                assert name != "kafkajs" or "Group authorization failed" in client.log.read_text()
+        print("All clients report a forbidden group.")
+
+    def forbidden_transaction(self, address: str) -> None:
+        """Clients try to fence a producer that has an open transaction on a forbidden topic."""
+        with ExitStack() as outer:
+            owner = Client(outer, "librdkafka", self.work / "owner.log", self.cluster.addresses[0], "payroll")
+            owner.ask("begin")
+            owner.send(f"produce {FORBIDDEN[1]} 0 salary")
+            owner.wait_until(lambda: not owner.acked, "the record")
+            for name in ("java-4.4", "java-3.9", "librdkafka", "aiokafka", "franz-go"):
+                with ExitStack() as stack:
+                    client = Client(stack, name, self.work / f"{name}-fence.log", address, "payroll")
+                    client.send("begin")
+                    client.wait_for_error(TRANSACTION_ERROR)
+            owner.ask("commit")
+        wait_until(lambda: "salary" not in self.cluster.read(FORBIDDEN[1], 1)[0], "the committed record")
+        print("Five clients report a forbidden transactional id, and its owner's transaction commits.")
+
+    def forbidden_group_in_transaction(self, address: str) -> None:
+        for name in ("java-4.4", "java-3.9", "librdkafka"):
+            with ExitStack() as stack:
+                own = f"plant.{name}-offsets"
+                client = Client(stack, name, self.work / f"{own}.log", address, own)
+                client.ask("begin")
+                reply = client.ask("send-offset payroll plant.admin")
+                assert re.search(GROUP_ERROR, reply, re.IGNORECASE), f"{name} reports {reply!r}"
+                client.ask("abort")
+                client.ask("begin")
+                assert client.ask(f"send-offset {own} plant.admin") == ""
+                client.ask("commit")
+                wait_until(lambda own=own: self.cluster.committed([own])[own] != 1, "the offset")
+        assert self.cluster.committed(["payroll"]) == {"payroll": 0}, "The forbidden group has an offset."
+        print("Java and librdkafka report a forbidden group in a transaction, abort it, and commit the next one.")
+
+    def offsets(self, case: str, *options: str) -> None:
+        """A group has offsets for all topics, and its id is allowed only by the option for ids."""
+        group = f"line-{case}"
+        self.cluster.commit(group, [*FORBIDDEN, *self.allowed])
+        with self.gateway(case, "--ids", "line-", *options) as gateway, ExitStack() as stack:
+            java = Client(stack, "admin", self.work / f"admin-{case}.log", gateway.address)
+            assert set(java.ask(f"offsets {group}").split()) == self.allowed
+            assert java.ask("offsets plant.group") == "GroupAuthorizationException"
+            librdkafka = AdminClient({"bootstrap.servers": gateway.address, "log_level": 0})
+            listed = librdkafka.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group)])[group].result(PATIENCE)
+            assert {partition.topic for partition in listed.topic_partitions} == self.allowed
+            gateway.check()
+        print(f"{case}: Java and librdkafka list a group's offsets only for the {len(self.allowed)} allowed topics.")
 
     def old_librdkafka(self, address: str) -> None:
         with ExitStack() as stack:
@@ -147,11 +208,16 @@ def main(work: str) -> None:
             trial.acks_0(gateway.address)
             trial.old_librdkafka(gateway.address)
             trial.broker_pattern(gateway.address)
+            trial.forbidden_group(gateway.address)
+            trial.forbidden_transaction(gateway.address)
+            trial.forbidden_group_in_transaction(gateway.address)
             trial.admin(gateway)
+        trial.offsets("offsets")
         # The Admin has deleted this topic's record.
         trial.cluster.write_names(["plant.admin"])
         trial.allow([f"plant.{number}" for number in range(40)])
         trial.clients("outgrown-buffer", SMALL_BUFFER, has_placeholders=True)
+        trial.offsets("outgrown-offsets", "--buffer", "1024")
 
 
 main(*sys.argv[1:])

@@ -24,7 +24,8 @@ from workload import Workload, require_commits, require_progress
 
 CONNECTIONS, SOCKETS = 4, 32
 LEADERS = [1, 2, 1, 2]
-ALLOWED = 'topics = ["plant.*", "java-4.4", "librdkafka"]\n'
+NAMES = ["plant.*", "java-4.4", "librdkafka"]
+ALLOWED = f"topics = {NAMES}\nids = {NAMES}\n"
 
 
 @contextmanager
@@ -176,6 +177,13 @@ class Trial:
             self.device.wait_for_warning("Produce v3 request: the filter forbids one of its topics")
         assert self.cluster.read("payroll", 1) == [[]]
 
+    def refuses_a_forbidden_group(self) -> None:
+        with step("A forbidden group is refused") as stack:
+            for program, error in (("java-4.4", "GroupAuthorizationException"), ("librdkafka", "GROUP_AUTHORIZATION_FAILED")):
+                client = self.client(stack, program)
+                client.send("subscribe payroll plant.first")
+                client.wait_for_error(error)
+
     def blames_no_broker_for_a_client_that_leaves(self) -> None:
         with step("A client leaves during the handshake") as stack:
             earlier = len(self.device.warnings())
@@ -228,6 +236,7 @@ def main(directory: str) -> None:
             trial.serves_a_group_through_a_reset("java-4.4")
             trial.serves_a_group_through_a_reset("librdkafka")
             trial.refuses_a_forbidden_topic()
+            trial.refuses_a_forbidden_group()
             trial.names_an_outdated_client()
             trial.makes_room()
             trial.device.check_stack(20_000)
@@ -236,7 +245,7 @@ def main(directory: str) -> None:
             Trial(work, cluster, Device(power, work, "slow", cluster.gateway_port + 20, secure, "-icount", "shift=6")).serves_a_burst()
 
         with step("In plaintext") as power:
-            # These settings have only keys of the first release.
+            # These settings have only the required keys.
             settings = f'{ALLOWED}brokers = "{cluster.addresses[0]}"'
             trial = Trial(work, cluster, Device(power, work, "plain", cluster.gateway_port + 40, settings))
             trial.passes_a_large_record("plant.plain")

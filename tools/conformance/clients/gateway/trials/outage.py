@@ -65,7 +65,8 @@ def main(directory: str) -> None:
         links = [Link(int(address.split(":")[1])) for address in cluster.sasl_addresses]
         for link in links:
             link.open(ROUND_TRIP)
-        settings = f"topics = {PROGRAMS}\n" + secure_settings(stack, work, ",".join(link.address for link in links))
+        settings = f"topics = {PROGRAMS}\nids = {PROGRAMS}\n"
+        settings += secure_settings(stack, work, ",".join(link.address for link in links))
         device = Device(stack, work, "outage", cluster.gateway_port, settings)
         device.wait_for_time()
         share_split_records(device, links)

@@ -10,11 +10,13 @@ from each line of stdin. A program has only the commands that the trials need fr
     broker-match GROUP PATTERN        the same with KIP-848, in which the broker matches the pattern
     list                              "done TOPIC..."
     begin, commit, abort              "done"
+    send-offset GROUP TOPIC           "done", or "done CAUSE" if the transaction cannot commit an offset for that group
 
 A program exits if any other call fails, which fails the trial.
 """
 
 import os
+import re
 import subprocess
 import sys
 import threading
@@ -111,6 +113,13 @@ class Client:
 
     def wait_until(self, missing: Callable[[], object], goal: str) -> None:
         wait_until(lambda: self.check() or missing(), f"{goal} of {self.name}")
+
+    def wait_for_error(self, pattern: str) -> None:
+        """Waits until the program reports an error or ends, and fails unless the cause matches `pattern`."""
+        wait_until(lambda: not self.errors and self._process.poll() is None, f"an error of {self.name}")
+        cause = self.errors[0] if self.errors else self.log.read_text()[-3000:]
+        assert re.search(pattern, cause, re.IGNORECASE), f"{self.name} reports {cause}"
+        assert not self.read, f"{self.name} has read {self.read}"
 
 
 class Gateway:

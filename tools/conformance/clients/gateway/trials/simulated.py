@@ -187,7 +187,7 @@ def fetch_large_batches(work: Path, port: int) -> None:
 
         def consume(group: str) -> list[float]:
             """Returns the times of its batches."""
-            consumer, times = Consumer(site.settings | {"group.id": group}), []
+            consumer, times = Consumer(site.settings | {"group.id": f"plant.{group}"}), []
             consumer.assign([TopicPartition("plant.down", 0, 0)])
             while time.monotonic() - start < DURATION:
                 if (record := consumer.poll(0.1)) is not None and not record.error():
@@ -208,7 +208,7 @@ def rebalance_three_groups(work: Path, port: int) -> None:
     """Follows the manual's rule: `connections` exceeds the members of all groups together."""
     with ExitStack() as stack:
         site = Site(stack, work, port, "loss=0", "connections = 7")
-        groups = [[Consumer(site.settings | {"group.id": name}) for _ in range(2)] for name in "abc"]
+        groups = [[Consumer(site.settings | {"group.id": f"plant.{name}"}) for _ in range(2)] for name in "abc"]
         members, start = [member for group in groups for member in group], time.monotonic()
         for member in members:
             member.subscribe(["plant.up"])

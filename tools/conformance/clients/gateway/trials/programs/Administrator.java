@@ -48,6 +48,7 @@ class Administrator {
             case "describe" -> describe(words[1]);
             case "configs" -> configs(ConfigResource.Type.valueOf(words[1]), words[2], 3_000).entries().size();
             case "delete-records" -> deleteFirstRecord(new TopicPartition(words[1], 0));
+            case "offsets" -> topicsWithOffsets(words[1]);
             default -> throw new IllegalArgumentException(words[0]);
         };
     }
@@ -99,6 +100,12 @@ class Administrator {
         var resource = new ConfigResource(type, name);
         var options = new DescribeConfigsOptions().timeoutMs(timeoutMs);
         return admin.describeConfigs(List.of(resource), options).values().get(resource).get();
+    }
+
+    /** Returns the names of the topics for which a group has committed offsets. */
+    static String topicsWithOffsets(String group) throws ExecutionException, InterruptedException {
+        var offsets = admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get();
+        return String.join(" ", offsets.keySet().stream().map(TopicPartition::topic).toList());
     }
 
     /** Returns the partition's new first offset. */

@@ -6,9 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -44,6 +47,7 @@ class Client {
                 case "begin" -> confirm(producer::beginTransaction);
                 case "commit" -> confirm(producer::commitTransaction);
                 case "abort" -> confirm(producer::abortTransaction);
+                case "send-offset" -> sendOffset(producer, words[1], new TopicPartition(words[2], 0));
                 default -> throw new IllegalArgumentException(line);
             }
         }
@@ -57,6 +61,17 @@ class Client {
     static void confirm(Runnable call) {
         call.run();
         System.out.println("done");
+    }
+
+    // Kafka 4.4 has no other way to name a group without a consumer.
+    @SuppressWarnings("removal")
+    static void sendOffset(KafkaProducer<String, String> producer, String group, TopicPartition partition) {
+        try {
+            producer.sendOffsetsToTransaction(Map.of(partition, new OffsetAndMetadata(1)), new ConsumerGroupMetadata(group));
+            System.out.println("done");
+        } catch (KafkaException error) {
+            System.out.println("done " + error + " " + error.getCause());
+        }
     }
 
     static void list(String broker) throws Exception {

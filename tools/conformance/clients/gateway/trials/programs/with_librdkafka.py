@@ -4,7 +4,7 @@ import os
 import sys
 import threading
 
-from confluent_kafka import Consumer, KafkaError, Message, Producer, libversion
+from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition, libversion
 
 
 def say(line: str) -> None:
@@ -28,6 +28,16 @@ def consume(group: str, topic: str, protocol: str = "classic") -> None:
     while True:
         if (record := consumer.poll(1)) is not None:
             say(f"error {record.error()}" if record.error() else f"read {record.value().decode()}")
+
+
+def send_offset(group: str, topic: str) -> None:
+    # This consumer has no brokers, and only names the group.
+    metadata = Consumer({"group.id": group}).consumer_group_metadata()
+    try:
+        producer.send_offsets_to_transaction([TopicPartition(topic, 0, 1)], metadata)
+        say("done")
+    except KafkaException as error:
+        say(f"done {error}")
 
 
 threading.excepthook = lambda failure: say(f"error {failure.exc_value!r}")
@@ -54,5 +64,7 @@ for line in sys.stdin:
         case ["begin" | "commit" | "abort" as step]:
             getattr(producer, f"{step}_transaction")()
             say("done")
+        case ["send-offset", group, topic]:
+            send_offset(group, topic)
         case _:
             sys.exit(f"unknown command: {line}")

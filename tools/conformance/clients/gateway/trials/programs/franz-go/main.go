@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -64,8 +65,8 @@ func consume(group, topic string) {
 	for {
 		fetches := consumer.PollFetches(ctx)
 		fetches.EachError(func(_ string, _ int32, err error) {
-			// This error only tells the program that the consumer is joining its group again.
-			if session := new(kgo.ErrGroupSession); !errors.As(err, &session) {
+			// Unless the group is forbidden, this error only tells the program that the consumer is joining it again.
+			if session := new(kgo.ErrGroupSession); !errors.As(err, &session) || errors.Is(err, kerr.GroupAuthorizationFailed) {
 				fmt.Println("error", err)
 			}
 		})
