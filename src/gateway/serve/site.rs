@@ -187,13 +187,23 @@ pub trait Upstream {
     ///
     /// `serve` calls this after a flush, if records with acks 0 may be on their way and it cannot send a Metadata request to
     /// confirm that they have arrived. It then reads for at most [`broker_ms`](Timeouts::broker_ms) until the broker closes
-    /// its side, which proves that the broker has read them. By default, this does nothing and returns `false`. `serve` then
-    /// waits for two seconds, so **a slow link can lose those records.**
+    /// its side, which proves that the broker has read them. After `false`, it has no such proof, and waits for two seconds.
+    ///
+    /// An implementation without this method does not compile:
+    ///
+    /// ```compile_fail,E0046
+    /// # use embedded_io_async::{ErrorKind, Read, Write};
+    /// # struct Tcp<C>(C);
+    /// impl<C: Read + Write> kafka_codec::gateway::Upstream for Tcp<C> {
+    ///     type Connection<'a> = &'a mut C where C: 'a;
+    ///
+    ///     async fn connect<'a>(&'a mut self, _: &'a str, _: u16) -> Result<&'a mut C, ErrorKind> {
+    ///         Ok(&mut self.0)
+    ///     }
+    /// }
+    /// ```
     #[doc(alias("shutdown", "linger"))]
-    fn shut_down(connection: &mut Self::Connection<'_>) -> bool {
-        _ = connection;
-        false
-    }
+    fn shut_down(connection: &mut Self::Connection<'_>) -> bool;
 }
 
 /// The times in milliseconds after which [`serve`](crate::gateway::Gateway::serve) gives up. Each limits a wait for the

@@ -47,6 +47,11 @@ impl<C: Connect> Upstream for Network<C> {
     ) -> Result<Self::Connection<'a>, ErrorKind> {
         self.0.connect(host, port).await.map_err(|error| error.kind())
     }
+
+    // These connections cannot close one side.
+    fn shut_down(_: &mut Self::Connection<'_>) -> bool {
+        false
+    }
 }
 
 /// Serves one client after the other on `port`. Clients know this device as `host`.

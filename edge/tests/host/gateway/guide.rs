@@ -105,6 +105,11 @@ impl Upstream for &Board<'_> {
         let stream = self.0.try_connect(&format!("{host}:{port}"));
         stream.map(|stream| Polled(Socket::Broker(stream))).map_err(|error| error.kind().into())
     }
+
+    // A simulated stream cannot close one side.
+    fn shut_down(_: &mut Polled<Socket>) -> bool {
+        false
+    }
 }
 
 enum Socket {

@@ -13,12 +13,14 @@ use rand_core::OsRng;
 use rustls::crypto::aws_lc_rs;
 use rustls::{ClientConfig, RootCertStore};
 use std::io::Write;
+use std::pin::Pin;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 use test_support::items::HostItems;
 use test_support::network;
-use tokio::io::DuplexStream;
+use tokio::io::{AsyncWrite, DuplexStream};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
@@ -73,6 +75,11 @@ impl Upstream for Narrow {
         let config = config.with_root_certificates(roots).with_no_client_auth();
         let name = host.to_owned().try_into().unwrap();
         Ok(FromTokio::new(TlsConnector::from(Arc::new(config)).connect(name, near).await.unwrap()))
+    }
+
+    fn shut_down(broker: &mut Self::Connection<'_>) -> bool {
+        let link = Pin::new(broker.inner_mut().get_mut().0);
+        matches!(link.poll_shutdown(&mut Context::from_waker(Waker::noop())), Poll::Ready(Ok(())))
     }
 }
 

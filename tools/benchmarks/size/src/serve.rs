@@ -82,6 +82,10 @@ impl Upstream for Network {
         black_box(host);
         later(port.into(), Ok(Socket))
     }
+
+    fn shut_down(_: &mut Socket<1>) -> bool {
+        black_box(true)
+    }
 }
 
 impl<const ID: u32> ErrorType for Socket<ID> {
