@@ -4,7 +4,15 @@ import os
 import sys
 import threading
 
-from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition, libversion
+from confluent_kafka import (
+    Consumer,
+    KafkaError,
+    KafkaException,
+    Message,
+    Producer,
+    TopicPartition,
+    libversion,
+)
 
 
 def say(line: str) -> None:
