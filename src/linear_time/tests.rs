@@ -1,7 +1,7 @@
 //! Tests that reading, skipping, capturing and copying a message take time in proportion to its size,
 //! whatever bytes it contains.
 
-// `inputs` generates the messages.
+// `inputs` generates the messages, and `compression` has the tests for compressed records.
 
 #![allow(
     dead_code,
@@ -10,6 +10,8 @@
     reason = "the definitions here are only for these tests"
 )]
 
+#[cfg(all(feature = "gzip", feature = "zstd"))]
+mod compression;
 mod inputs;
 
 use super::STEPS;

@@ -1,5 +1,6 @@
 //! The Huffman codes of a block of DEFLATE (RFC 1951, 3.2.2).
 
+use crate::linear_time::add_steps;
 use crate::record::codec::bit_reader::BitReader;
 use crate::tuning::{DISTANCE_SYMBOLS, DISTANCE_TABLE, LITERAL_TABLE};
 
@@ -40,6 +41,7 @@ impl<const TABLE: usize, const SYMBOLS: usize> Codes<TABLE, SYMBOLS> {
     /// Assigns codes of the given lengths, and returns whether all possible codes are assigned. This may be false
     /// only if there is at most one code. Returns `None` if the lengths are malformed.
     pub(super) fn build(&mut self, lengths: &[u8]) -> Option<bool> {
+        add_steps(lengths.len() + TABLE);
         self.counts.fill(0);
         for length in lengths {
             *self.counts.get_mut(usize::from(*length))? += 1;

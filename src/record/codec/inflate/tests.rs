@@ -91,6 +91,30 @@ fn the_last_two_distances_do_not_exist() {
 }
 
 #[test]
+fn the_fixed_codes_return_after_a_block_with_its_own() {
+    let mut fixed = [0xa5; 3];
+    let mut bits = BitWriter::new(&mut fixed);
+    for (value, count) in [(0b011, 3), code(0x30 + u32::from(b'b'), 8), (0, 7)] {
+        bits.put(value, count).unwrap();
+    }
+    bits.finish().unwrap();
+    let literals = lengths(257, &[(b'a'.into(), 1), (END_OF_BLOCK, 1)]);
+    let own = block(&literals, &[0], &[(0, 1), (1, 1)]);
+    let mut inflater = Inflater::new();
+    // The fourth stream ends within the description of its codes.
+    for (stream, expected) in [
+        (&fixed[..], Some(b'b')),
+        (&own, Some(b'a')),
+        (&fixed, Some(b'b')),
+        (&own[..20], None),
+        (&fixed, Some(b'b')),
+    ] {
+        let mut out = [0xa5];
+        assert_eq!(inflater.decompress(stream, &mut out).map(|_| out[0]), expected);
+    }
+}
+
+#[test]
 fn the_working_memory_is_as_documented() {
     assert!(size_of::<crate::record::GzipDecoder>() <= 3_600);
 }

@@ -2,6 +2,7 @@
 
 use super::super::bit_reader::BitReader;
 use super::backward_bits::BackwardBits;
+use crate::linear_time::add_steps;
 
 /// The highest number of entries, which is that for the lengths of literals and matches.
 const MAX_SIZE: usize = 512;
@@ -22,13 +23,15 @@ pub(super) struct Distribution<'a> {
 pub(super) struct Table {
     /// The number of entries in use, a power of two. 0 if the table has not been filled yet.
     size: u16,
+    /// `true` if the entries are those of the predefined distribution, even after [`clear`](Self::clear).
+    is_predefined: bool,
     /// The bits of a [`State`] for each index.
     entries: [u16; MAX_SIZE],
 }
 
 impl Table {
     pub(super) const fn new() -> Self {
-        Self { size: 0, entries: [0; MAX_SIZE] }
+        Self { size: 0, is_predefined: false, entries: [0; MAX_SIZE] }
     }
 
     pub(super) const fn is_empty(&self) -> bool {
@@ -43,6 +46,7 @@ impl Table {
     /// Fills the table with a single symbol, which takes no bits.
     pub(super) fn fill(&mut self, symbol: u8) {
         self.size = 1;
+        self.is_predefined = false;
         self.entries[0] = State::pack(symbol.into(), 0, 0);
     }
 
@@ -93,9 +97,22 @@ impl Table {
         bits.rest()
     }
 
+    /// Fills the table for its predefined `distribution`, which must be the same in each call.
+    pub(super) fn predefine(&mut self, distribution: Distribution<'_>) -> Option<()> {
+        // A block with the predefined tables can have 9 bytes, so it must not build them again.
+        if !self.is_predefined {
+            self.build(distribution)?;
+        }
+        self.size = 1 << distribution.accuracy;
+        self.is_predefined = true;
+        Some(())
+    }
+
     /// Fills the table for `distribution`.
     pub(super) fn build(&mut self, distribution: Distribution<'_>) -> Option<()> {
         let size = 1 << distribution.accuracy;
+        add_steps(usize::from(size));
+        self.is_predefined = false;
         let entries = self.entries.get_mut(..usize::from(size))?;
         spread(distribution.probabilities, entries)?;
         // The states of a symbol are numbered from its probability upwards.

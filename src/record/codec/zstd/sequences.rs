@@ -94,7 +94,7 @@ fn range(ranges: &[Range], symbol: usize) -> (u32, u32) {
 /// Fills `table` according to `mode`. Returns the bytes after its description, or `None` if that is malformed.
 fn read_table<'a>(table: &mut Table, codes: &Codes, mode: u8, input: &'a [u8]) -> Option<&'a [u8]> {
     match mode {
-        mode::DEFAULT => table.build(codes.default).map(|()| input),
+        mode::DEFAULT => table.predefine(codes.default).map(|()| input),
         mode::SINGLE => {
             let (symbol, rest) = input.split_first()?;
             if usize::from(*symbol) > codes.max_symbol {
