@@ -110,7 +110,9 @@ impl Batches {
         }
         // Data that cannot be compressed grows a little.
         let mut packed = vec![0; 20_480];
-        let len = RecordBatch::decode(&plain)?.compress_into(self.codec, &mut packed)?;
+        // The batch has just been built, so its checksum need not be verified.
+        let batch = RecordBatch::decode(&plain)?.without_crc_checks();
+        let len = batch.compress_into(self.codec, &mut packed)?;
         packed.truncate(len);
         Ok(Some(packed))
     }

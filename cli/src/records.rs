@@ -175,7 +175,9 @@ impl From<Error> for Place {
 fn check(batch: &Batch<'_>) -> Result<(), Place> {
     match batch {
         Batch::Records(records) => {
+            // A wrong checksum explains a fault of decompression, so it comes first.
             records.verify_crc()?;
+            let records = records.without_crc_checks();
             if records.compression() == Compression::None {
                 return records.records()?.try_for_each(|record| Ok(record.map(drop)?));
             }
@@ -190,7 +192,8 @@ fn check(batch: &Batch<'_>) -> Result<(), Place> {
                 return Ok(());
             }
             let inner = decompress(batch)?;
-            let mut messages = message.messages_in(&inner).map_err(Place::Inside)?;
+            let mut messages =
+                message.without_crc_checks().messages_in(&inner).map_err(Place::Inside)?;
             messages.try_for_each(|inner| inner?.verify_crc()).map_err(Place::Inside)
         }
         _ => Ok(()),

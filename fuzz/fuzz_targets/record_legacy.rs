@@ -42,6 +42,10 @@ fuzz_target!(|input: &[u8]| {
 fn check(message: &LegacyMessage<'_>, buffer: &mut [u8]) {
     if message.compression() != Compression::None {
         if let Ok(messages) = message.messages_with(buffer) {
+            assert_eq!(message.verify_crc(), Ok(()));
+            messages.flatten().for_each(|inner| assert_eq!(inner.verify_crc(), Ok(())));
+        }
+        if let Ok(messages) = message.without_crc_checks().messages_with(buffer) {
             for inner in messages.map_while(Result::ok) {
                 assert_eq!(inner.compression(), Compression::None);
                 assert_eq!(inner.magic, message.magic);

@@ -35,7 +35,8 @@ fuzz_target!(|input: &[u8]| {
         assert_eq!(streamed.compressed, batch.body());
         return;
     }
-    let Ok(records) = batch.records() else {
+    assert!(batch.verify_crc().is_ok() || batch.records().is_err(), "damaged records are returned");
+    let Ok(records) = batch.without_crc_checks().records() else {
         assert!(streamed.fault.is_some(), "the header is good for the decoder alone");
         return;
     };

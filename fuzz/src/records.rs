@@ -46,7 +46,8 @@ pub struct Streamed {
 /// come at once.
 pub fn in_pieces(bytes: &[u8], sizes: &[u8]) -> Streamed {
     let mut streamed = Streamed::default();
-    let mut decoder = RecordDecoder::new();
+    // Few inputs have a right checksum, and the batches after the first should be read too.
+    let mut decoder = RecordDecoder::new().without_crc_checks();
     let mut sizes = sizes.iter().cycle();
     let mut rest = bytes;
     let mut record = Owned::default();

@@ -1,7 +1,7 @@
 //! Record batches of magic 2 (KIP-98): a read-only view, and a view that can change the header.
 //!
 //! [`RecordBatch::decode`] checks the magic byte and the length, so getters cannot fail. The
-//! checksum is only checked by [`RecordBatch::verify_crc`].
+//! methods that read or copy the records compare the checksum first.
 
 use super::crc::Crc32c;
 use super::field::{self, BATCH_HEADER_LEN};
@@ -10,12 +10,23 @@ use crate::error::{BatchFault, Error, ErrorKind, Result};
 use core::fmt;
 
 /// A record batch, borrowed from a Fetch or ShareFetch response, a Produce request or a log segment.
-#[derive(Clone, Copy, PartialEq, Eq)]
+///
+/// Each method that reads or copies the records verifies the checksum first, unless the batch comes from
+/// [`without_crc_checks`](Self::without_crc_checks). The getters return the header's fields and the bytes as they are.
+#[derive(Clone, Copy, Eq)]
 pub struct RecordBatch<'a> {
     header: &'a [u8; BATCH_HEADER_LEN],
     /// The records, which may be compressed.
     body: &'a [u8],
     bytes: &'a [u8],
+    checks_crc: bool,
+}
+
+/// Compares the bytes of the batches.
+impl PartialEq for RecordBatch<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.bytes == other.bytes
+    }
 }
 
 /// The magic byte of record batches (KIP-98).
@@ -80,7 +91,7 @@ impl<'a> RecordBatch<'a> {
         let size = check(bytes)?;
         let split = bytes.split_at_checked(size).and_then(|(bytes, rest)| {
             let (header, body) = bytes.split_first_chunk()?;
-            Some((Self { header, body, bytes }, rest))
+            Some((Self { header, body, bytes, checks_crc: true }, rest))
         });
         // Never fails, since `check` has compared the size.
         split.ok_or(fault_at(BatchFault::Length, &field::BATCH_LENGTH))
@@ -166,6 +177,26 @@ impl<'a> RecordBatch<'a> {
         Ok(())
     }
 
+    /// Returns the batch with methods that read and copy its records without verifying the checksum.
+    ///
+    /// Use this to salvage a damaged batch, or to save time on one that the program has just built or
+    /// [verified](Self::verify_crc). A compressed, decompressed or rebuilt copy gets a new checksum, so its readers cannot
+    /// detect any damage that it has inherited.
+    #[must_use]
+    #[doc(alias = "check.crcs")]
+    pub const fn without_crc_checks(self) -> Self {
+        Self { checks_crc: false, ..self }
+    }
+
+    /// Verifies the checksum unless the checks are off, and returns a batch that does not verify it again.
+    #[inline]
+    pub(super) fn checked(self) -> Result<Self> {
+        if self.checks_crc {
+            self.verify_crc()?;
+        }
+        Ok(self.without_crc_checks())
+    }
+
     /// Returns an iterator over the records of a batch that is not compressed.
     ///
     /// # Errors
@@ -176,7 +207,7 @@ impl<'a> RecordBatch<'a> {
         if self.compression() != Compression::None {
             return Err(fault_at(BatchFault::Codec, &field::ATTRIBUTES));
         }
-        RecordIter::new(&self.header(), self.body, BATCH_HEADER_LEN)
+        RecordIter::new(&self.checked()?.header(), self.body, BATCH_HEADER_LEN)
     }
 
     /// Returns an iterator over the records of this batch, given its decompressed body.
@@ -184,10 +215,11 @@ impl<'a> RecordBatch<'a> {
     /// The byte offset in an error of the iterator counts from the start of `decompressed`.
     ///
     /// # Errors
-    /// [`ErrorKind::NegativeLength`] or [`ErrorKind::CountBeyondEnd`] if the number of records in
-    /// the header is negative or too high for the size of `decompressed`.
+    /// - [`BatchFault::Crc`] if the checksum does not match.
+    /// - [`ErrorKind::NegativeLength`] or [`ErrorKind::CountBeyondEnd`] if the number of records in
+    ///   the header is negative or too high for the size of `decompressed`.
     pub fn records_in<'b>(&self, decompressed: &'b [u8]) -> Result<RecordIter<'b>> {
-        RecordIter::new(&self.header(), decompressed, 0)
+        RecordIter::new(&self.checked()?.header(), decompressed, 0)
     }
 }
 
@@ -269,7 +301,10 @@ impl<'a> RecordBatchMut<'a> {
         RecordBatch::decode(self.bytes)
     }
 
-    /// Computes the checksum, and sets it in the header.
+    /// Computes the checksum from the current bytes, and sets it in the header.
+    ///
+    /// This makes any bytes valid. For a batch from the network or a disk, call [`RecordBatch::verify_crc`] before you
+    /// change it.
     pub fn update_crc(&mut self) -> &mut Self {
         let crc = Crc32c::of(self.bytes.get(field::CRC_FROM..).unwrap_or(&[]));
         self.set_crc(crc)

@@ -304,9 +304,10 @@ impl<'a> RecordBatch<'a> {
             // Like in Java, the body of an empty batch is not even decompressed.
             _ if self.record_count() == 0 => self.records_in(&[]),
             _ => {
-                let result = codec.decompress(self.body(), buffer);
+                let this = self.checked()?;
+                let result = codec.decompress(this.body(), buffer);
                 let size = result.map_err(|error| in_input(error, BATCH_HEADER_LEN))?;
-                self.records_in(buffer.get(..size).unwrap_or_default())
+                this.records_in(buffer.get(..size).unwrap_or_default())
             }
         }
     }
@@ -315,6 +316,7 @@ impl<'a> RecordBatch<'a> {
     ///
     /// # Errors
     /// - [`BatchFault::Codec`] if this batch is already compressed.
+    /// - [`BatchFault::Crc`] if its checksum does not match.
     /// - The errors of [`Compress::compress`]. The size in [`ErrorKind::BufferTooSmall`] includes the header.
     pub fn compress_into(&self, mut codec: impl Compress, output: &mut [u8]) -> Result<usize> {
         if self.compression() != Compression::None {
@@ -327,8 +329,9 @@ impl<'a> RecordBatch<'a> {
     /// copy.
     ///
     /// # Errors
-    /// The errors of [`Decompress::decompress`]. The size in [`ErrorKind::BufferTooSmall`] includes the
-    /// header.
+    /// - [`BatchFault::Crc`] if the checksum of this batch does not match.
+    /// - The errors of [`Decompress::decompress`]. The size in [`ErrorKind::BufferTooSmall`] includes the
+    ///   header.
     pub fn decompress_into(&self, output: &mut [u8]) -> Result<usize> {
         self.decompress_using(self.compression(), output)
     }
@@ -353,7 +356,8 @@ impl<'a> RecordBatch<'a> {
     ) -> Result<usize> {
         let room = output.len();
         let out = output.get_mut(BATCH_HEADER_LEN..).unwrap_or_default();
-        let result = convert(self.body(), out);
+        // The copy gets a new checksum, which would hide any damage from later readers.
+        let result = convert(self.checked()?.body(), out);
         let size =
             BATCH_HEADER_LEN + result.map_err(|error| after(BATCH_HEADER_LEN, room, error))?;
         let mut header = self.header();
@@ -384,6 +388,8 @@ impl Batch<'_> {
     /// Decompresses the body of a batch or the value of a message to the start of `output`, and returns
     /// the decompressed size. Copies bytes that are not compressed. Returns 0 for an incomplete batch.
     ///
+    /// Pass the bytes to [`RecordBatch::records_in`] or [`LegacyMessage::messages_in`], which verify the checksum.
+    ///
     /// # Errors
     /// The errors of [`Decompress::decompress`].
     pub fn decompress(&self, output: &mut [u8]) -> Result<usize> {
@@ -404,6 +410,7 @@ impl<'a> LegacyMessage<'a> {
     /// that timestamp. If this message is not a wrapper, the iterator returns only the message itself.
     ///
     /// # Errors
+    /// - [`BatchFault::Crc`] if the checksum of this message does not match.
     /// - [`BatchFault::Compressed`] if the message is a wrapper without a value.
     /// - The errors of [`Decompress::decompress`]. Their byte offset counts from the start of this message.
     /// - The errors of [`messages_in`](Self::messages_in). Their byte offset counts from the start of
@@ -416,13 +423,14 @@ impl<'a> LegacyMessage<'a> {
         if compression == Compression::None {
             return self.messages();
         }
+        self.check_crc()?;
         let Some(value) = self.value else {
             return Err(fault_at(BatchFault::Compressed, &field::MAGIC));
         };
         let at = self.bytes().len() - value.len();
         let size = decompress(compression, self.magic == 0, value, buffer)
             .map_err(|error| in_input(error, at))?;
-        self.messages_in(buffer.get(..size).unwrap_or_default())
+        self.unwrap_messages(buffer.get(..size).unwrap_or_default())
     }
 
     /// Compresses a set of messages into a wrapper at the start of `output`, and returns the size of the
@@ -432,6 +440,8 @@ impl<'a> LegacyMessage<'a> {
     /// 0. `last_offset` is the absolute offset of the last message; for producers, which count from 0,
     /// it is the number of messages minus 1. The wrapper gets the magic byte and the highest timestamp
     /// of the messages. To use LZ4 in magic 0, pass [`Lz4::MAGIC_0`].
+    ///
+    /// The messages keep their own checksums, so readers still detect a damaged one.
     ///
     /// # Errors
     /// - [`BatchFault::Magic`] if `set` is empty, or not all messages have the same magic byte.

@@ -32,7 +32,7 @@ pub enum RecordEvent<'a> {
     HeaderValue(Option<Chunk<'a>>),
     /// The record is complete.
     RecordEnd,
-    /// The batch is complete.
+    /// The batch is complete, and its checksum matches. Only after `without_crc_checks` can the verdict say otherwise.
     BatchEnd(CrcVerdict),
 }
 

@@ -21,7 +21,10 @@ pub(super) const CRC: field::Field = field::PARTITION_LEADER_EPOCH;
 type Read<T> = core::result::Result<T, ErrorKind>;
 
 /// A message of magic 0 or 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+///
+/// [`messages_with`](Self::messages_with), [`messages`](Self::messages) and [`messages_in`](Self::messages_in) return only
+/// messages whose checksums match, so read or convert records through them. The fields have the bytes as they are.
+#[derive(Clone, Copy, Debug, Eq)]
 #[doc(alias = "MessageSet")]
 pub struct LegacyMessage<'a> {
     /// The absolute offset. A wrapper has the offset of the last message in it. If
@@ -41,6 +44,16 @@ pub struct LegacyMessage<'a> {
     /// The value. In a wrapper, these are the compressed messages.
     pub value: Option<&'a [u8]>,
     bytes: &'a [u8],
+    checks_crc: bool,
+}
+
+/// Compares the fields and the bytes of the messages.
+impl PartialEq for LegacyMessage<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        let compared =
+            |this: &Self| (this.record(), this.crc, this.magic, this.attributes, this.bytes);
+        compared(self) == compared(other)
+    }
 }
 
 impl<'a> LegacyMessage<'a> {
@@ -94,7 +107,10 @@ impl<'a> LegacyMessage<'a> {
         let bytes = reader.since(whole);
         let attributes = Attributes(i16::from(attributes));
         let magic = magic as i8;
-        Ok((Self { offset, crc, magic, attributes, timestamp, key, value, bytes }, after))
+        Ok((
+            Self { offset, crc, magic, attributes, timestamp, key, value, bytes, checks_crc: true },
+            after,
+        ))
     }
 
     /// Returns the bytes of the complete message, including offset and length.
@@ -132,7 +148,19 @@ impl<'a> LegacyMessage<'a> {
         Ok(())
     }
 
-    /// Returns the message as a record without headers.
+    /// Returns the message with methods that verify neither its checksum nor those of the messages in it. Use this to salvage
+    /// a damaged message.
+    #[must_use]
+    pub const fn without_crc_checks(self) -> Self {
+        Self { checks_crc: false, ..self }
+    }
+
+    /// Verifies the checksum unless the checks are off.
+    pub(super) fn check_crc(&self) -> Result<()> {
+        if self.checks_crc { self.verify_crc() } else { Ok(()) }
+    }
+
+    /// Returns the fields of the message as a record without headers.
     pub const fn record(&self) -> Record<'a> {
         Record {
             attributes: 0,
@@ -147,12 +175,14 @@ impl<'a> LegacyMessage<'a> {
     /// Returns an iterator over this single message, if it is not compressed.
     ///
     /// # Errors
-    /// [`BatchFault::Codec`] if the message is a wrapper. Use [`messages_with`](Self::messages_with)
-    /// then.
+    /// - [`BatchFault::Codec`] if the message is a wrapper. Use [`messages_with`](Self::messages_with)
+    ///   then.
+    /// - [`BatchFault::Crc`] if the checksum does not match.
     pub fn messages(&self) -> Result<LegacyMessages<'a>> {
         if self.compression() != Compression::None {
             return Err(fault_at(BatchFault::Codec, &field::MAGIC));
         }
+        self.check_crc()?;
         Ok(LegacyMessages { rest: self.bytes, size: self.bytes.len(), wrapper: None })
     }
 
@@ -163,15 +193,27 @@ impl<'a> LegacyMessage<'a> {
     /// The byte offset in an error counts from the start of `decompressed`.
     ///
     /// # Errors
-    /// [`BatchFault::Length`] if the wrapper has magic 1, and a message in it is incomplete or has an
-    /// invalid length. In magic 0, the iterator returns such an error.
+    /// - [`BatchFault::Crc`] if the checksum of the wrapper does not match. The iterator returns this error for a
+    ///   damaged message in the wrapper.
+    /// - [`BatchFault::Length`] if the wrapper has magic 1, and a message in it is incomplete or has an
+    ///   invalid length. In magic 0, the iterator returns such an error.
     pub fn messages_in<'b>(&self, decompressed: &'b [u8]) -> Result<LegacyMessages<'b>> {
+        self.check_crc()?;
+        self.unwrap_messages(decompressed)
+    }
+
+    /// Returns the iterator of [`messages_in`](Self::messages_in), for a wrapper whose own checksum has been checked.
+    pub(super) fn unwrap_messages<'b>(&self, decompressed: &'b [u8]) -> Result<LegacyMessages<'b>> {
         let base_offset = match self.magic {
             0 => 0,
             _ => self.offset.wrapping_sub(last_offset(decompressed)?),
         };
-        let wrapper =
-            Wrapper { base_offset, log_append_time: self.log_append_time(), magic: self.magic };
+        let wrapper = Wrapper {
+            base_offset,
+            log_append_time: self.log_append_time(),
+            magic: self.magic,
+            checks_crcs: self.checks_crc,
+        };
         let size = decompressed.len();
         Ok(LegacyMessages { rest: decompressed, size, wrapper: Some(wrapper) })
     }
@@ -227,6 +269,7 @@ struct Wrapper {
     base_offset: i64,
     log_append_time: Option<i64>,
     magic: i8,
+    checks_crcs: bool,
 }
 
 impl<'a> LegacyMessages<'a> {
@@ -240,8 +283,11 @@ impl<'a> LegacyMessages<'a> {
         LegacyMessages { rest: &[], size: self.size, wrapper: self.wrapper }
     }
 
-    /// Adds the bytes that have not been read to an iterator from [`park`](Self::park).
-    pub(super) const fn resume(self, rest: &'a [u8]) -> Self {
+    /// Adds the bytes that have not been read to an iterator from [`park`](Self::park), and turns its checksums on or off.
+    pub(super) const fn resume(mut self, rest: &'a [u8], checks_crcs: bool) -> Self {
+        if let Some(wrapper) = &mut self.wrapper {
+            wrapper.checks_crcs = checks_crcs;
+        }
         Self { rest, ..self }
     }
 }
@@ -256,6 +302,9 @@ impl<'a> Iterator for LegacyMessages<'a> {
         let start = (self.size - self.rest.len()) as u32;
         let message = LegacyMessage::decode_prefix(self.rest).and_then(|(mut message, rest)| {
             if let Some(wrapper) = self.wrapper {
+                if wrapper.checks_crcs {
+                    message.verify_crc()?;
+                }
                 // Java also refuses wrappers in wrappers, and messages with another magic byte than
                 // their wrapper.
                 if message.compression() != Compression::None {

@@ -25,7 +25,8 @@ impl BatchHeader {
     /// Splits off the first record, and returns it with the bytes after it.
     ///
     /// `bytes` are records of this batch that are not compressed, or a part of them that begins with a record. If the
-    /// whole batch is in memory, [`RecordBatch::records`](super::RecordBatch::records) also checks their number.
+    /// whole batch is in memory, [`RecordBatch::records`](super::RecordBatch::records) also checks their number and the
+    /// checksum. For a batch in parts, [`BatchCrc`] verifies the checksum.
     ///
     /// ```
     /// use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, BatchOptions, Record, encode_batch};

@@ -57,10 +57,13 @@ impl<'a> PartitionProduceData<'a> {
     /// client claims.
     ///
     /// `buffer` has to hold the batch or its decompressed records, whichever is larger. So its size is your limit against a small
-    /// batch that holds gigabytes of zeros. Each compression that you accept needs its Cargo feature.
+    /// batch that holds gigabytes of zeros. A batch that is larger than `buffer` is refused before any other work. Each
+    /// compression that you accept needs its Cargo feature.
+    ///
+    /// The returned batch has been verified, so its methods do not compute the checksum again.
     ///
     /// The server checks the request's `acks`, transactions, the sequence numbers of idempotent producers, and any limits of its
-    /// topics on sizes, keys and timestamps.
+    /// topics on sizes, keys and timestamps. Check the size first, since decompression takes time.
     ///
     /// ```
     /// use kafka_codec::api::produce::PartitionProduceData;
@@ -93,6 +96,10 @@ impl<'a> PartitionProduceData<'a> {
         options: ValidationOptions,
         buffer: &'b mut [u8],
     ) -> Result<RecordBatch<'b>, BatchRefusal> {
+        let need = self.records.unwrap_or_default().0.len();
+        if need > buffer.len() {
+            return Err(BatchRefusal::TooLarge { need });
+        }
         let batch = self.checked_header()?;
         if batch.compression() == Compression::Zstd && options.version < ZSTD_SINCE {
             return Err(BatchRefusal::ZstdVersion);
@@ -107,12 +114,19 @@ impl<'a> PartitionProduceData<'a> {
             max_timestamp: check_records(&batch, options, buffer)?,
             ..batch.header()
         };
-        let need = batch.bytes().len();
         let copy = buffer.get_mut(..need).ok_or(BatchRefusal::TooLarge { need })?;
         copy_exact(copy, batch.bytes());
-        seal(&header, copy);
+        // The checksum leaves out the offset and the epoch, and most clients have set the other two fields already.
+        if (header.attributes, header.max_timestamp) != (batch.attributes(), batch.max_timestamp())
+        {
+            seal(&header, copy);
+        } else if let Some(front) = copy.first_chunk_mut() {
+            header.write(front);
+        }
         // Never fails, since the length and the magic byte are those of `batch`.
-        RecordBatch::decode(copy).map_err(|_| BatchRefusal::Corrupt)
+        RecordBatch::decode(copy)
+            .map(RecordBatch::without_crc_checks)
+            .map_err(|_| BatchRefusal::Corrupt)
     }
 
     /// Returns the batch that a client sends to the partition, without reading its records.
@@ -133,7 +147,7 @@ impl<'a> PartitionProduceData<'a> {
             ErrorKind::Batch(BatchFault::Length) => BatchRefusal::Corrupt,
             _ => BatchRefusal::NotOneBatch,
         })?;
-        batch.verify_crc().map_err(|_| BatchRefusal::Corrupt)?;
+        let batch = batch.checked().map_err(|_| BatchRefusal::Corrupt)?;
         let header = batch.header();
         let is_right = header.base_offset == 0
             && header.record_count > 0
@@ -168,9 +182,7 @@ fn check_records(
 ) -> Result<i64, BatchRefusal> {
     let records = batch.records_using(Strict(batch.compression()), buffer).map_err(|error| {
         match error.kind {
-            ErrorKind::BufferTooSmall { need } => {
-                BatchRefusal::TooLarge { need: batch.bytes().len().max(need as usize) }
-            }
+            ErrorKind::BufferTooSmall { need } => BatchRefusal::TooLarge { need: need as usize },
             ErrorKind::Batch(BatchFault::Codec) => BatchRefusal::UnsupportedCompression,
             ErrorKind::Batch(BatchFault::Compressed) => BatchRefusal::MalformedCompression,
             _ => BatchRefusal::Records,

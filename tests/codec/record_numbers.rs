@@ -127,6 +127,8 @@ fn a_damaged_wrapper_has_its_error_after_the_front_of_the_message() {
         wrapped[value_at] ^= 1;
         let (wrapper, _) = LegacyMessage::decode_prefix(&wrapped[..len]).unwrap();
         let error = wrapper.messages_with(&mut [0; 200]).unwrap_err();
+        assert_eq!(error.kind, ErrorKind::Batch(BatchFault::Crc));
+        let error = wrapper.without_crc_checks().messages_with(&mut [0; 200]).unwrap_err();
         assert_eq!(error.kind, ErrorKind::Batch(BatchFault::Compressed));
         assert_eq!(error.offset as usize, value_at);
     }

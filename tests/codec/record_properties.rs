@@ -178,7 +178,7 @@ proptest! {
         view.set_attributes(Attributes(attributes & !7)).set_max_timestamp(3);
         bytes.extend(&body);
         let batch = RecordBatch::decode(&bytes).unwrap();
-        let iterated = batch.records().and_then(|records| {
+        let iterated = batch.without_crc_checks().records().and_then(|records| {
             let sum = |sum: (usize, i64), record: kafka_codec::Result<Record<'_>>| {
                 let record = record?;
                 let bytes = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
@@ -189,7 +189,7 @@ proptest! {
             };
             { records }.try_fold((0, 0), sum)
         });
-        let mut decoder = RecordDecoder::new();
+        let mut decoder = RecordDecoder::new().without_crc_checks();
         let mut streamed = Ok((0, 0i64));
         'all: for mut input in bytes.chunks(piece) {
             loop {

@@ -56,11 +56,22 @@ fn a_small_buffer_is_told_the_exact_size() {
         let need = sent.len().max(records);
         for room in 0..need {
             let result = validate(&sent, OPTIONS, room);
+            let need = if room < sent.len() { sent.len() } else { need };
             assert_eq!(result, Err(BatchRefusal::TooLarge { need }), "{codec}, {room}");
         }
         assert!(validate(&sent, OPTIONS, need).is_ok());
         assert_eq!(BatchRefusal::TooLarge { need }.code(), ErrorCode::MessageTooLarge);
     }
+}
+
+#[test]
+fn a_batch_that_is_too_large_is_not_decompressed() {
+    let mut sent = batch(BatchOptions::default(), Compression::Gzip, 1);
+    sent[BATCH_HEADER_LEN] ^= 1;
+    RecordBatchMut::decode(&mut sent).unwrap().update_crc();
+    let need = sent.len();
+    assert_eq!(validate(&sent, OPTIONS, need), Err(BatchRefusal::MalformedCompression));
+    assert_eq!(validate(&sent, OPTIONS, need - 1), Err(BatchRefusal::TooLarge { need }));
 }
 
 #[test]

@@ -67,10 +67,10 @@ impl Lines<'_> {
         if batch.compression() == Compression::None {
             return Ok(());
         }
-        // Rebuilds the batch without compression, so that the decoder returns its records.
+        // Rebuilds the batch without compression, so that the decoder returns its records. `walk` has reported a wrong checksum.
         let limit = BATCH_HEADER_LEN + LONGEST;
         match compressed::to_vec(batch.bytes().len(), limit, &mut |plain| {
-            batch.decompress_into(plain)
+            batch.without_crc_checks().decompress_into(plain)
         }) {
             Ok(plain) => self.decompressed().walk(&plain),
             Err(error) => self.line(0..0, 2, &format!("not decompressed: {error}")),
@@ -80,7 +80,7 @@ impl Lines<'_> {
     /// Writes the events of a batch, or only those of its records if it has been decompressed.
     fn walk(&mut self, bytes: &[u8]) -> fmt::Result {
         let header_len = BATCH_HEADER_LEN;
-        let (mut decoder, mut input) = (RecordDecoder::new(), bytes);
+        let (mut decoder, mut input) = (RecordDecoder::new().without_crc_checks(), bytes);
         let batch = RecordBatch::decode(bytes).ok().filter(|_| !self.is_inner);
         let mut key = None;
         loop {
@@ -182,7 +182,7 @@ impl Lines<'_> {
         };
         let mut at = 0;
         let mut lines = self.decompressed();
-        for result in message.messages_in(&inner).into_iter().flatten() {
+        for result in message.without_crc_checks().messages_in(&inner).into_iter().flatten() {
             match result {
                 Ok(message) => {
                     let end = at + message.bytes().len();

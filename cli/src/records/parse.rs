@@ -203,7 +203,7 @@ fn new_batch(properties: &Properties, records: &[Record<'_>]) -> Result<Vec<u8>>
     match properties.compression()? {
         Compression::None => Ok(plain),
         codec => {
-            let batch = RecordBatch::decode(&plain)?;
+            let batch = RecordBatch::decode(&plain)?.without_crc_checks();
             Ok(write::to_vec(plain.len(), |buffer| batch.compress_into(codec, buffer))?)
         }
     }

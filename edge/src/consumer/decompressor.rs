@@ -18,12 +18,12 @@ pub(crate) enum Decompressor {
 }
 
 impl Decompressor {
-    /// Writes a decompressed copy of `batch`, and returns its size.
+    /// Writes a decompressed copy of `batch`, whose checksum has been verified, and returns its size.
     pub(super) fn copy(self, batch: &RecordBatch<'_>, out: &mut [u8]) -> Result<usize> {
         #[cfg(feature = "libzstd")]
         if let (Self::Libzstd, Compression::Zstd) = (self, batch.compression()) {
-            return batch.decompress_using(Libzstd, out);
+            return batch.without_crc_checks().decompress_using(Libzstd, out);
         }
-        batch.decompress_into(out)
+        batch.without_crc_checks().decompress_into(out)
     }
 }

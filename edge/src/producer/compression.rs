@@ -111,7 +111,8 @@ impl Compression {
 
 #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
 fn copy(batch: &[u8], codec: impl record::Compress, out: &mut [u8]) -> Result<usize> {
-    record::RecordBatch::decode(batch)?.compress_into(codec, out)
+    // The batch has just been built.
+    record::RecordBatch::decode(batch)?.without_crc_checks().compress_into(codec, out)
 }
 
 impl fmt::Debug for Compression {

@@ -120,10 +120,7 @@ impl Inbox<'_> {
         let fetch = &mut self.fetch;
         match event {
             RecordEvent::Batch(header) => self.begin_batch(header),
-            RecordEvent::BatchEnd(verdict) if verdict.expected == verdict.computed => {
-                self.end_batch()
-            }
-            RecordEvent::BatchEnd(_) => fetch.progress = Progress::Corrupt,
+            RecordEvent::BatchEnd(_) => self.end_batch(),
             _ if !fetch.takes_records => {}
             RecordEvent::Record(record) => {
                 (fetch.offset, fetch.skip) = (record.offset, None);

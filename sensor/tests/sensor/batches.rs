@@ -279,6 +279,14 @@ fn what_cannot_be_read_is_reported_in_its_place() {
 }
 
 #[test]
+fn each_offset_of_a_batch_with_a_damaged_magic_byte_is_reported() {
+    let mut log = Log::default();
+    log.post(&["damaged"; 3])[16] ^= 2;
+    log.post(&["a"]);
+    assert_eq!(log.read(&chip(), 64, 7).0, ["Corrupt 0", "Corrupt 1", "Corrupt 2", "a"]);
+}
+
+#[test]
 fn a_batch_above_the_limit_is_not_downloaded() {
     let (mut log, huge) = (Log::default(), "x".repeat(70_000));
     for _ in 0..5 {

@@ -53,7 +53,10 @@ impl Log {
         self.bytes.extend_from_slice(batch.bytes());
         let stored = &mut self.bytes[at..];
         stored.first_chunk_mut().into_iter().for_each(|bytes| header.write(bytes));
-        let _ = RecordBatchMut::decode(stored).map(|mut batch| _ = batch.update_crc());
+        // The checksum covers the timestamps, but neither the offset nor the epoch.
+        if now.is_some() {
+            RecordBatchMut::decode(stored).expect("was checked").update_crc();
+        }
         self.batches.push((header, at));
         header
     }
@@ -180,16 +183,18 @@ fn retain(batch: &RecordBatch, is_kept: impl Fn(&Record<'_>) -> bool) -> Result<
         return Ok(plain);
     }
     let mut bytes = vec![0; 2 * len + CODEC_OVERHEAD];
-    let len = RecordBatch::decode(&plain)?.compress_into(batch.compression(), &mut bytes)?;
+    let plain = RecordBatch::decode(&plain)?.without_crc_checks();
+    let len = plain.compress_into(batch.compression(), &mut bytes)?;
     bytes.truncate(len);
     Ok(bytes)
 }
 
-/// Calls `each` with the records of a batch, which may be compressed.
+/// Calls `each` with the records of a batch that has been validated, and may be compressed.
 pub(crate) fn for_each_record(
     batch: &RecordBatch,
     mut each: impl FnMut(&Record<'_>),
 ) -> Result<()> {
+    let batch = batch.without_crc_checks();
     let is_compressed = batch.compression() != Compression::None;
     let mut buffer = vec![0; if is_compressed { batch.body().len() * 4 } else { 0 }];
     loop {

@@ -72,15 +72,13 @@ impl Printer<'_> {
         message: &LegacyMessage<'_>,
         inside: Option<Result<&[u8]>>,
     ) -> fmt::Result {
-        let messages = match inside {
-            None => message.messages(),
-            Some(inside) => inside.and_then(|inside| message.messages_in(inside)),
-        };
-        let is_valid = |message: Result<LegacyMessage<'_>>| {
-            message.is_ok_and(|message| message.verify_crc().is_ok())
-        };
-        let messages = messages.ok().filter(|messages| messages.clone().all(is_valid));
-        let Some(messages) = messages.filter(|_| message.verify_crc().is_ok()) else {
+        let [checked, unchecked] =
+            [*message, message.without_crc_checks()].map(|message| match inside {
+                None => message.messages(),
+                Some(inside) => inside.and_then(|inside| message.messages_in(inside)),
+            });
+        let is_valid = checked.is_ok_and(|mut messages| messages.all(|message| message.is_ok()));
+        let Some(messages) = unchecked.ok().filter(|_| is_valid) else {
             return self.raw(log, message.bytes());
         };
         for (inner, index) in messages.flatten().zip(0..) {
@@ -214,7 +212,6 @@ impl Printer<'_> {
 
 /// Returns the records of a batch if there are some, and all of them are valid.
 fn valid<'a>(batch: &RecordBatch<'_>, inside: &'a [u8]) -> Option<RecordIter<'a>> {
-    batch.verify_crc().ok()?;
     let records = batch.records_in(inside).ok()?;
     let is_valid = batch.record_count() > 0 && records.clone().all(|record| record.is_ok());
     is_valid.then_some(records)

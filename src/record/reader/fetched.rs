@@ -216,6 +216,7 @@ impl<'r> FetchedRecords<'r> {
             self.end = position.saturating_add(1).max(least).min(most);
             return Err(error);
         }
+        let batch = batch.without_crc_checks();
         // Markers before `position` are needed too: they end aborted transactions that the response lists.
         if self.end <= position && !is_control {
             return Ok(Open::Nothing);
@@ -250,26 +251,36 @@ impl<'r> FetchedRecords<'r> {
     /// according to the header of the batch. The other is the base offset of the next batch or, for the last
     /// batch, its own base offset plus the number of its records.
     fn ends(&self, batch: &RecordBatch<'_>) -> (i64, i64) {
-        let end = match self.batches.rest().first_chunk() {
-            Some(base_offset) => i64::from_wire(*base_offset),
-            None => batch.base_offset().wrapping_add(i64::from(batch.record_count())),
-        };
+        let counted = batch.base_offset().wrapping_add(i64::from(batch.record_count()));
+        let end = self.next_base_offset().unwrap_or(counted);
         (end.min(self.end), end.max(self.end))
+    }
+
+    /// Returns the offset with which the next batch or message begins, or `None` if the response ends before it.
+    fn next_base_offset(&self) -> Option<i64> {
+        self.batches.rest().first_chunk().map(|bytes| i64::from_wire(*bytes))
     }
 
     /// Opens a message of magic 0 or 1, and decompresses the messages in it, if it is a wrapper. Returns
     /// `Open::Nothing` if all of them have been read.
     fn open_message(&mut self, message: LegacyMessage<'r>) -> Result<Open<'r>> {
-        if self.end <= self.reader.next_offset {
-            return Ok(Open::Nothing);
+        let position = self.reader.next_offset;
+        let is_wanted = self.end > position;
+        // The last message before the position may be a batch with a damaged magic byte, whose later records are wanted.
+        if self.reader.checks_crcs
+            && (is_wanted || self.next_base_offset().is_none_or(|next| next > position))
+            && let Err(error) = message.verify_crc()
+        {
+            self.end = self.end.max(position.saturating_add(1));
+            return Err(error);
         }
-        if self.reader.checks_crcs {
-            message.verify_crc()?;
+        if !is_wanted {
+            return Ok(Open::Nothing);
         }
         if message.compression() == Compression::None {
             return Ok(Open::Message(message));
         }
-        let messages = message.messages_with(self.buffer)?;
+        let messages = message.without_crc_checks().messages_with(self.buffer)?;
         let len = messages.rest().len();
         Ok(Open::Unpacked(Unpacked::Messages(messages.park()), 0..len))
     }
@@ -319,15 +330,13 @@ impl Unpacked {
                 Some(record.map(|record| (record, Self::Batch(records.park()), left)))
             }
             Self::Messages(messages) => {
-                let mut messages = messages.resume(bytes);
+                let mut messages = messages.resume(bytes, checks_crc);
                 let message = messages.next()?;
                 let left = messages.rest().len();
-                Some(message.and_then(|message| {
-                    if checks_crc {
-                        message.verify_crc()?;
-                    }
-                    Ok((message.record(), Self::Messages(messages.park()), left))
-                }))
+                Some(
+                    message
+                        .map(|message| (message.record(), Self::Messages(messages.park()), left)),
+                )
             }
         }
     }

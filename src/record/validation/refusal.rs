@@ -30,7 +30,8 @@ pub enum BatchRefusal {
     ZstdVersion,
     /// The batch, or its records after decompression, do not fit in the buffer.
     TooLarge {
-        /// The size in bytes that the buffer should have. The client decides it, so limit what you allocate.
+        /// The size in bytes of the batch or, if the buffer holds that, of its decompressed records. The client decides it, so
+        /// limit what you allocate.
         need: usize,
     },
 }

@@ -181,6 +181,7 @@ fn a_batch_that_cannot_be_read_says_why_and_can_be_skipped() {
         (batch(at(0), &[0, 4], 4, Compression::Gzip), "Unpacker"),
         (legacy(1, &[4], Compression::None), "does not read its format"),
     ] {
+        let is_message = RecordBatch::decode(&unreadable).is_err();
         let body = body_of(&[unreadable, plain(&[5], 5)].concat());
         let (mut reader, mut page) = (PartitionReader::new(0), [0; 8]);
         let mut records = reader.chunks(&mut page);
@@ -188,6 +189,9 @@ fn a_batch_that_cannot_be_read_says_why_and_can_be_skipped() {
         assert!(got.verified.is_empty() && got.unverified.is_empty());
         assert!(got.error.unwrap().to_string().contains(advice), "{got:?}");
         records.skip_batch();
+        assert_eq!(reader.next_offset(), 5);
+        // A broker does not send the skipped message again. It would look like a partly read batch with a damaged magic byte.
+        let body = if is_message { body_of(&plain(&[5], 5)) } else { body };
         assert_eq!(offsets(&chunks(&mut reader, 8, &body, &[9]).verified), [5]);
     }
 }

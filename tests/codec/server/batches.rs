@@ -220,7 +220,10 @@ fn sealed(
 ) -> Vec<u8> {
     let mut bytes = match codec {
         Compression::None => plain.to_vec(),
-        _ => encode_to_vec(|out| RecordBatch::decode(plain)?.compress_into(codec, out)).unwrap(),
+        _ => {
+            let plain = RecordBatch::decode(plain).unwrap().without_crc_checks();
+            encode_to_vec(|out| plain.compress_into(codec, out)).unwrap()
+        }
     };
     let mut batch = RecordBatchMut::decode(&mut bytes).unwrap();
     change(&mut batch);

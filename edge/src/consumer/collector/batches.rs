@@ -73,9 +73,17 @@ impl Collector<'_> {
         let (origin, fetch_offset) =
             (request.origin()?, receiver(assignment, request)?.fetch_offset()?);
         let Some(size) = size_of_batch(header) else {
-            // A message from before Kafka 0.11. It is not known where it ends.
-            let end = header.base_offset.saturating_add(1);
-            self.skip_arriving(assignment, cx, origin, end, ErrorKind::Batch(BatchFault::Magic));
+            // The header is damaged, or belongs to a message from before Kafka 0.11. It is not known where its offsets end.
+            if receiver(assignment, request)?.count_corruption(cx) {
+                let end = header.base_offset.max(fetch_offset).saturating_add(1);
+                self.skip_arriving(
+                    assignment,
+                    cx,
+                    origin,
+                    end,
+                    ErrorKind::Batch(BatchFault::Magic),
+                );
+            }
             return None;
         };
         let missing =
@@ -246,9 +254,9 @@ fn receiver<'a>(
         .filter(|known| !known.is_revoked() && subscription.admits(known.id()))
 }
 
-/// Returns `true` if a control batch ends an aborted transaction.
+/// Returns `true` if a control batch, whose checksum has been verified, ends an aborted transaction.
 fn is_abort(batch: &RecordBatch<'_>) -> Result<bool> {
-    let Some(record) = batch.records()?.next() else { return Ok(false) };
+    let Some(record) = batch.without_crc_checks().records()?.next() else { return Ok(false) };
     Ok(ControlRecord::decode(&record?)?.control_type == ControlType::Abort)
 }
 

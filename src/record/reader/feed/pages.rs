@@ -3,7 +3,8 @@
 use super::Feed;
 use crate::error::{BatchFault, Error, ErrorKind, Result};
 use crate::record::batch::fault_at;
-use crate::record::reader::form::{Crc, Form};
+use crate::record::decoder::CrcUse;
+use crate::record::reader::form::Form;
 use crate::record::reader::front::Front;
 use crate::record::reader::selector::Selector;
 use crate::record::{PartitionReader, RecordEvent, field};
@@ -165,7 +166,8 @@ impl<'b> Paged<'b> {
 }
 
 impl Form for Paged<'_> {
-    const CRC: Crc = Crc::Required;
+    // The application is told that a batch is intact.
+    const CRC: CrcUse = CrcUse::Required;
 
     fn room(&self) -> usize {
         self.buffer.len() - self.filled

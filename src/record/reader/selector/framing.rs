@@ -102,16 +102,19 @@ impl<F: Form> Selector<'_, F> {
                 },
                 State::Message(left) => {
                     let bytes = split_off(&mut input.bytes, left as usize);
-                    if self.is_wanted {
-                        self.form.continue_message(bytes);
-                    }
+                    self.form.continue_message(bytes);
                     self.state = State::Message(left - bytes.len() as u32);
                     if bytes.len() < left as usize {
                         return Ok(false);
                     }
                     self.state = State::Front;
+                    // A batch with a damaged magic byte can look like a message that is compressed, too large or already read,
+                    // so the checksum comes first.
+                    if self.reader.checks_crcs || !self.is_wanted {
+                        self.form.verify_message()?;
+                    }
                     if self.is_wanted {
-                        self.form.end_message(self.reader.checks_crcs)?;
+                        self.form.end_message()?;
                         return Ok(true);
                     }
                 }

@@ -110,7 +110,6 @@ fn text(bytes: &[u8]) -> Result<String> {
     for batch in Batches::new(bytes) {
         match batch? {
             Batch::Records(batch) => {
-                batch.verify_crc()?;
                 let attributes = batch.attributes();
                 let head = Head {
                     magic: batch.magic(),
@@ -129,7 +128,6 @@ fn text(bytes: &[u8]) -> Result<String> {
                 }
             }
             Batch::Legacy(message) => {
-                message.verify_crc()?;
                 let head = Head {
                     magic: message.magic,
                     compression: message.compression(),
@@ -140,9 +138,7 @@ fn text(bytes: &[u8]) -> Result<String> {
                 // Java prints this for formats without these fields.
                 out += " producer -1 -1 -1 leader -1;";
                 for inner in message.messages_with(&mut buffer)? {
-                    let inner = inner?;
-                    inner.verify_crc()?;
-                    show(&inner.record(), &mut out)?;
+                    show(&inner?.record(), &mut out)?;
                 }
             }
             _ => return Err("the batch is not whole".into()),

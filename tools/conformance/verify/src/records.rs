@@ -66,6 +66,7 @@ fn check_field(bytes: &[u8], role: Role, kinds: &mut BTreeSet<String>) -> Result
 fn check_batch(batch: &RecordBatch<'_>) -> Result<(), String> {
     let say = |error: Error| error.to_string();
     batch.verify_crc().map_err(say)?;
+    let batch = &batch.without_crc_checks();
     let inner = match batch.compression() {
         Compression::None => batch.body().to_vec(),
         _ => decompress(&Batch::Records(*batch)).map_err(say)?,
@@ -98,7 +99,9 @@ fn check_batch(batch: &RecordBatch<'_>) -> Result<(), String> {
     let mut plain = vec![0xa5; batch.bytes().len() - batch.body().len() + inner.len()];
     let len = batch.decompress_into(&mut plain).map_err(say)?;
     let plain = plain.get(..len).unwrap_or(&[]);
-    let again = build(&RecordBatch::decode(plain).map_err(say)?).map_err(say)?;
+    // `count_in_pieces` verifies the checksum of this copy.
+    let copy = RecordBatch::decode(plain).map_err(say)?.without_crc_checks();
+    let again = build(&copy).map_err(say)?;
     same_bytes("built again", &again, plain)?;
     if batch.compression() == Compression::None {
         same_bytes("not compressed", plain, batch.bytes())?;
@@ -127,19 +130,11 @@ fn count_in_pieces(bytes: &[u8], size: usize) -> Result<i32, Error> {
     let (mut decoder, mut count) = (RecordDecoder::new(), 0);
     for mut piece in bytes.chunks(size) {
         while let Some(event) = decoder.next(&mut piece)? {
-            match event {
-                RecordEvent::RecordEnd => count += 1,
-                RecordEvent::BatchEnd(verdict) => verdict.check()?,
-                _ => {}
-            }
+            count += i32::from(event == RecordEvent::RecordEnd);
         }
     }
-    // The decoder may return the end of a batch only on the next call.
-    while let Some(event) = decoder.next(&mut &[][..])? {
-        if let RecordEvent::BatchEnd(verdict) = event {
-            verdict.check()?;
-        }
-    }
+    // The decoder may verify the checksum of a batch only on the next call.
+    while decoder.next(&mut &[][..])?.is_some() {}
     Ok(count)
 }
 
@@ -151,7 +146,9 @@ fn check_codec(batch: &RecordBatch<'_>, plain: &[u8]) -> Result<(), String> {
     }
     let mut packed = vec![0xa5; plain.len() * 2 + (1 << 10)];
     let len = RecordBatch::decode(plain)
-        .and_then(|plain| plain.compress_into(batch.compression(), &mut packed))
+        .and_then(|plain| {
+            plain.without_crc_checks().compress_into(batch.compression(), &mut packed)
+        })
         .map_err(say)?;
     let again = RecordBatch::decode(packed.get(..len).unwrap_or(&[])).map_err(say)?;
     let mut out = vec![0xa5; plain.len()];
@@ -163,15 +160,14 @@ fn check_codec(batch: &RecordBatch<'_>, plain: &[u8]) -> Result<(), String> {
 /// producers may write any offsets, often 0 for all messages, and brokers replace them.
 fn check_message(message: &LegacyMessage<'_>, has_offsets: bool) -> Result<(), String> {
     let say = |error: Error| error.to_string();
-    message.verify_crc().map_err(say)?;
     if message.compression() == Compression::None {
+        message.verify_crc().map_err(say)?;
         return rebuild(message);
     }
     let inner = decompress(&Batch::Legacy(*message)).map_err(say)?;
     let mut last = None;
     for inner in message.messages_in(&inner).map_err(say)? {
         let inner = inner.map_err(say)?;
-        inner.verify_crc().map_err(say)?;
         if has_offsets && last.is_some_and(|last| inner.offset <= last) {
             return Err(format!("offset {} does not grow", inner.offset));
         }

@@ -75,7 +75,7 @@ fn batch(cases: &mut Cases<'_>, work: &'static str, records: &[Record<'_>]) {
 /// Returns the number of records and headers.
 fn read(bytes: &[u8]) -> Result<u64> {
     let mut count = 0;
-    for record in RecordBatch::decode(bytes)?.records()? {
+    for record in RecordBatch::decode(bytes)?.without_crc_checks().records()? {
         count += 1 + record?.headers.iter().count() as u64;
     }
     Ok(count)

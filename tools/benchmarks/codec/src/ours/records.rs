@@ -16,19 +16,18 @@ pub(super) fn add(all: &mut Vec<Case>, shapes: &[Sample]) {
     for message in ["fetch-100", "fetch-1000"] {
         let (version, bytes) = samples::encoded(message);
         let mut cases = Cases { all, codec: CODEC, message, size: bytes.len() };
-        cases.add(VISIT, move || {
-            batches(version, black_box(bytes), |batch, sum| {
-                batch.verify_crc()?;
-                records(batch, sum)
-            })
-        });
+        cases.add(VISIT, move || batches(version, black_box(bytes), records));
         cases.add(CRC, move || {
             batches(version, black_box(bytes), |batch, sum| {
                 sum.number(1);
                 batch.verify_crc()
             })
         });
-        cases.add("visit-no-crc", move || batches(version, black_box(bytes), records));
+        cases.add("visit-no-crc", move || {
+            batches(version, black_box(bytes), |batch, sum| {
+                records(&batch.without_crc_checks(), sum)
+            })
+        });
     }
     for sample in shapes {
         shape(all, sample);
@@ -81,10 +80,8 @@ fn shape(all: &mut Vec<Case>, sample: &Sample) {
     let mut cases = Cases { all, codec: CODEC, message, size: bytes.len() };
     cases.add(VISIT, move || {
         let mut sum = Sum::default();
-        let visited = RecordBatch::decode(black_box(bytes)).and_then(|batch| {
-            batch.verify_crc()?;
-            records(&batch, &mut sum)
-        });
+        let visited =
+            RecordBatch::decode(black_box(bytes)).and_then(|batch| records(&batch, &mut sum));
         visited.map_or(0, |()| sum.0)
     });
     let batch = RecordBatch::decode(bytes).expect("a batch");
