@@ -1,11 +1,11 @@
 //! Consumer groups of one member each, as in Kafka with `group.max.size=1`. They are here for clients that cannot consume
 //! without a group, such as kafkajs.
 
-use super::Request;
+use super::{Request, Result, limit_partitions, partition_error, refuse, respond};
 use kafka_codec::api::{heartbeat::*, join_group::*, leave_group::*, sync_group::*};
 use kafka_codec::api::{offset_commit::*, offset_fetch::*};
 use kafka_codec::pinned::from_iter;
-use kafka_codec::{ErrorCode, Result, compose};
+use kafka_codec::{ErrorCode, compose};
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::thread;
@@ -20,8 +20,8 @@ struct Group {
     generation: i32,
     /// The number of requests that have shown a member to be alive. Its JoinGroup does not, since that may have waited.
     renewals: u64,
-    /// The committed offset and its metadata, by topic and partition.
-    offsets: BTreeMap<(String, i32), (i64, Option<String>)>,
+    /// The committed offset and its metadata for the only partition of each topic.
+    offsets: BTreeMap<String, (i64, Option<String>)>,
 }
 
 struct Member {
@@ -34,14 +34,14 @@ struct Member {
 type Admission = std::result::Result<(i32, String), ErrorCode>;
 
 impl Groups {
-    pub(super) fn join<'b>(&self, request: &Request<'_>, buffer: &'b mut [u8]) -> Result<&'b [u8]> {
+    pub(super) fn join(&self, request: &Request<'_>) -> Result<Vec<u8>> {
         let join: JoinGroupRequest<'_> = request.decode()?;
         let Some(protocol) = join.protocols.iter().next() else {
-            return request.refuse(ErrorCode::InconsistentGroupProtocol, buffer);
+            return refuse(request, ErrorCode::InconsistentGroupProtocol);
         };
         let (generation_id, id) = match self.admit_in_turn(&join) {
             Ok(admitted) => admitted,
-            Err(error) => return request.refuse(error, buffer),
+            Err(error) => return refuse(request, error),
         };
         // The only member is the leader, so it assigns the partitions to itself.
         let member_id = id.as_str();
@@ -52,44 +52,33 @@ impl Groups {
             member_id,
             members: [compose!(JoinGroupResponseMember { member_id, metadata: protocol.metadata })],
         });
-        request.respond(&response, buffer)
+        respond(request, &response)
     }
 
-    pub(super) fn sync<'b>(&self, request: &Request<'_>, buffer: &'b mut [u8]) -> Result<&'b [u8]> {
+    pub(super) fn sync(&self, request: &Request<'_>) -> Result<Vec<u8>> {
         let SyncGroupRequest { group_id, member_id, assignments, .. } = request.decode()?;
         let error_code = self.with(group_id, |group| group.renew(member_id)).code();
         let own = assignments.iter().find(|assignment| assignment.member_id == member_id);
         let assignment = own.map_or(&[][..], |own| own.assignment);
-        request.respond(&compose!(SyncGroupResponse { error_code, assignment }), buffer)
+        respond(request, &compose!(SyncGroupResponse { error_code, assignment }))
     }
 
-    pub(super) fn heartbeat<'b>(
-        &self,
-        request: &Request<'_>,
-        buffer: &'b mut [u8],
-    ) -> Result<&'b [u8]> {
+    pub(super) fn heartbeat(&self, request: &Request<'_>) -> Result<Vec<u8>> {
         let HeartbeatRequest { group_id, member_id, .. } = request.decode()?;
         let error_code = self.with(group_id, |group| group.renew(member_id)).code();
-        request.respond(&compose!(HeartbeatResponse { error_code }), buffer)
+        respond(request, &compose!(HeartbeatResponse { error_code }))
     }
 
-    pub(super) fn leave<'b>(
-        &self,
-        request: &Request<'_>,
-        buffer: &'b mut [u8],
-    ) -> Result<&'b [u8]> {
+    pub(super) fn leave(&self, request: &Request<'_>) -> Result<Vec<u8>> {
         let LeaveGroupRequest { group_id, member_id, .. } = request.decode()?;
         let left = self.with(group_id, |group| group.member.take_if(|own| own.id == member_id));
         let error_code = left.map_or(ErrorCode::UnknownMemberId.code(), |_| 0);
-        request.respond(&compose!(LeaveGroupResponse { error_code }), buffer)
+        respond(request, &compose!(LeaveGroupResponse { error_code }))
     }
 
-    pub(super) fn commit<'b>(
-        &self,
-        request: &Request<'_>,
-        buffer: &'b mut [u8],
-    ) -> Result<&'b [u8]> {
+    pub(super) fn commit(&self, request: &Request<'_>) -> Result<Vec<u8>> {
         let OffsetCommitRequest { group_id, member_id, topics, .. } = request.decode()?;
+        limit_partitions(topics.iter().map(|topic| topic.partitions.len()))?;
         let error = self.with(group_id, |group| {
             // A consumer that assigns its partitions has no member id. It may commit while the group is empty.
             let is_outside = member_id.is_empty() && group.member.is_none();
@@ -98,55 +87,52 @@ impl Groups {
                 return error;
             }
             for topic in topics {
-                for partition in topic.partitions {
+                for partition in topic.partitions.iter().filter(|own| own.partition_index == 0) {
                     let metadata = partition.committed_metadata.map(str::to_owned);
-                    let key = (topic.name.to_owned(), partition.partition_index);
-                    group.offsets.insert(key, (partition.committed_offset, metadata));
+                    group
+                        .offsets
+                        .insert(topic.name.to_owned(), (partition.committed_offset, metadata));
                 }
             }
             ErrorCode::None
         });
         let topics = from_iter(topics.iter().map(|topic| {
             let partitions = from_iter(topic.partitions.iter().map(|partition| {
-                let (partition_index, error_code) = (partition.partition_index, error.code());
+                let partition_index = partition.partition_index;
+                let error_code = partition_error(partition_index).unwrap_or(error).code();
                 compose!(OffsetCommitResponsePartition { partition_index, error_code })
             }));
             compose!(OffsetCommitResponseTopic { name: topic.name, partitions })
         }));
-        request.respond(&compose!(OffsetCommitResponse { topics }), buffer)
+        respond(request, &compose!(OffsetCommitResponse { topics }))
     }
 
-    pub(super) fn fetch_offsets<'b>(
-        &self,
-        request: &Request<'_>,
-        buffer: &'b mut [u8],
-    ) -> Result<&'b [u8]> {
+    pub(super) fn fetch_offsets(&self, request: &Request<'_>) -> Result<Vec<u8>> {
         let OffsetFetchRequest { group_id, topics, .. } = request.decode()?;
-        let offsets = &self.with(group_id, |group| group.offsets.clone());
-        let mut asked = BTreeMap::<&str, Vec<i32>>::new();
-        match topics {
-            Some(topics) => asked.extend(
-                topics.iter().map(|topic| (topic.name, topic.partition_indexes.iter().collect())),
-            ),
-            // The client wants all.
-            None => {
-                for (topic, partition) in offsets.keys() {
-                    asked.entry(topic).or_default().push(*partition);
-                }
-            }
-        }
-        let topics = from_iter(asked.iter().map(|(&name, partitions)| {
-            let partitions = from_iter(partitions.iter().map(move |&partition_index| {
-                let committed = offsets.get(&(name.to_owned(), partition_index));
-                compose!(OffsetFetchResponsePartition {
-                    partition_index,
-                    committed_offset: committed.map_or(-1, |(offset, _)| *offset),
-                    metadata: committed.map_or(Some(""), |(_, metadata)| metadata.as_deref()),
-                })
+        limit_partitions(topics.iter().flatten().map(|topic| topic.partition_indexes.len()))?;
+        self.with(group_id, |group| {
+            let offsets = &group.offsets;
+            let asked: Vec<(&str, Vec<i32>)> = match topics {
+                Some(topics) => topics
+                    .iter()
+                    .map(|topic| (topic.name, topic.partition_indexes.iter().collect()))
+                    .collect(),
+                // The client wants all.
+                None => offsets.keys().map(|name| (name.as_str(), vec![0])).collect(),
+            };
+            let topics = from_iter(asked.iter().map(|(name, partitions)| {
+                let partitions = from_iter(partitions.iter().map(|&partition_index| {
+                    let committed = offsets.get(*name).filter(|_| partition_index == 0);
+                    compose!(OffsetFetchResponsePartition {
+                        partition_index,
+                        committed_offset: committed.map_or(-1, |(offset, _)| *offset),
+                        metadata: committed.map_or(Some(""), |(_, metadata)| metadata.as_deref()),
+                    })
+                }));
+                compose!(OffsetFetchResponseTopic { name: *name, partitions })
             }));
-            compose!(OffsetFetchResponseTopic { name, partitions })
-        }));
-        request.respond(&compose!(OffsetFetchResponse { topics }), buffer)
+            respond(request, &compose!(OffsetFetchResponse { topics }))
+        })
     }
 
     /// Waits until the group's member shows that it is alive, or is gone. So a consumer can replace one that has crashed.

@@ -3,13 +3,14 @@
 
 mod batches;
 mod groups;
+mod limits;
 
 use kafka_codec::api::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic};
 use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
 use kafka_codec::frame::{self, RequestHeader};
 use kafka_codec::record::{Compression, RecordBatch};
-use kafka_codec::{ApiKey, Array, ErrorCode, Message};
+use kafka_codec::{ApiKey, Array, ErrorCode, Message, encode_to_vec};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, TcpStream};
 use std::path::PathBuf;
@@ -32,6 +33,12 @@ fn output_of(program: PathBuf, arguments: &[&str], input: &str) -> String {
     let output = process.wait_with_output().expect("ends");
     assert!(output.status.success(), "{command:?}: {}", output.status);
     String::from_utf8(output.stdout).expect("prints text")
+}
+
+/// Returns the frame of a request.
+fn frame_of<'a, M: Message<'a>>(version: i16, request: &M) -> Vec<u8> {
+    let header = RequestHeader::of(&M::SCHEMA, version, 7, None);
+    encode_to_vec(|buffer| Ok(frame::encode_request(&header, request, buffer)?.len())).unwrap()
 }
 
 struct Server {
@@ -57,10 +64,8 @@ impl Server {
 
     /// Sends a request in a version that is not flexible, and returns the body of the response.
     fn call<'a, M: Message<'a>>(&self, version: i16, request: &M) -> Vec<u8> {
-        let (header, mut buffer) = (RequestHeader::of(&M::SCHEMA, version, 7, None), [0; 200]);
-        let frame = frame::encode_request(&header, request, &mut buffer).expect("fits");
         // The size and the correlation id come first.
-        self.exchange(frame).split_off(8)
+        self.exchange(&frame_of(version, request)).split_off(8)
     }
 
     /// Fetches the records at the start of a topic. Returns `None` if they are null.
