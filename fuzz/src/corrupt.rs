@@ -266,8 +266,8 @@ fn corrupt_batch(batch: &[u8], rng: &mut Rng) -> Vec<u8> {
     write(&header, &mut batch);
     if let Some(codec) = CODECS.get(rng.usize(..12)) {
         let mut buffer = vec![0; MAX_LEN];
-        let len =
-            RecordBatch::decode(&batch).and_then(|own| own.without_crc_checks().compress_into(*codec, &mut buffer));
+        let len = RecordBatch::decode(&batch)
+            .and_then(|own| own.without_crc_checks().compress_into(*codec, &mut buffer));
         return len.map_or(batch, |len| buffer[..len].to_vec());
     }
     batch

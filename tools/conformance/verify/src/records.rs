@@ -160,14 +160,16 @@ fn check_codec(batch: &RecordBatch<'_>, plain: &[u8]) -> Result<(), String> {
 /// producers may write any offsets, often 0 for all messages, and brokers replace them.
 fn check_message(message: &LegacyMessage<'_>, has_offsets: bool) -> Result<(), String> {
     let say = |error: Error| error.to_string();
+    // A wrong checksum explains a fault of decompression, so it comes first.
+    message.verify_crc().map_err(say)?;
     if message.compression() == Compression::None {
-        message.verify_crc().map_err(say)?;
         return rebuild(message);
     }
     let inner = decompress(&Batch::Legacy(*message)).map_err(say)?;
     let mut last = None;
-    for inner in message.messages_in(&inner).map_err(say)? {
+    for inner in message.without_crc_checks().messages_in(&inner).map_err(say)? {
         let inner = inner.map_err(say)?;
+        inner.verify_crc().map_err(say)?;
         if has_offsets && last.is_some_and(|last| inner.offset <= last) {
             return Err(format!("offset {} does not grow", inner.offset));
         }
