@@ -5,7 +5,7 @@ mod refusal;
 pub use refusal::BatchRefusal;
 
 use super::builder::seal;
-use super::codec::Strict;
+use super::compression::Strict;
 use super::{BatchHeader, Compression, RecordBatch, TimestampType};
 use crate::api::produce::PartitionProduceData;
 use crate::error::{BatchFault, ErrorCode, ErrorKind};

@@ -1,7 +1,7 @@
 //! The Huffman codes of a block of DEFLATE (RFC 1951, 3.2.2).
 
 use crate::linear_time::add_steps;
-use crate::record::codec::bit_reader::BitReader;
+use crate::record::compression::bit_reader::BitReader;
 use crate::tuning::{DISTANCE_SYMBOLS, DISTANCE_TABLE, LITERAL_TABLE};
 
 const MAX_BITS: usize = 15;

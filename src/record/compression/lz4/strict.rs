@@ -10,7 +10,7 @@ impl Lz4 {
     }
 
     /// Decompresses a frame, and fails if Java would stop at one of its blocks.
-    pub(in crate::record::codec) fn decompress_strictly(
+    pub(in crate::record::compression) fn decompress_strictly(
         input: &[u8],
         output: &mut [u8],
     ) -> Result<usize> {

@@ -2,13 +2,13 @@
 
 use super::TRAILER_LEN;
 use super::header::Header;
-use crate::record::codec::bit_reader::BitReader;
-use crate::record::codec::inflate::{Inflater, Output};
-use crate::record::codec::window::Window;
+use crate::record::compression::bit_reader::BitReader;
+use crate::record::compression::inflate::{Inflater, Output};
+use crate::record::compression::window::Window;
 use crate::record::crc::{Checksum, Crc32};
 
 /// The state between two chunks.
-pub(in crate::record::codec) struct Pieces {
+pub(in crate::record::compression) struct Pieces {
     part: Part,
     bits: BitReader<'static>,
     inflater: Inflater,
@@ -31,9 +31,9 @@ enum Part {
 
 impl Pieces {
     /// The size of a window that is enough for any content.
-    pub(in crate::record::codec) const WINDOW: u32 = 1 << 15;
+    pub(in crate::record::compression) const WINDOW: u32 = 1 << 15;
 
-    pub(in crate::record::codec) fn new() -> Self {
+    pub(in crate::record::compression) fn new() -> Self {
         Self {
             part: Part::Header(Header::new()),
             bits: BitReader::new(&[]),
@@ -45,13 +45,13 @@ impl Pieces {
     }
 
     /// Expects the first byte.
-    pub(in crate::record::codec) fn start(&mut self) {
+    pub(in crate::record::compression) fn start(&mut self) {
         (self.part, self.bits) = (Part::Header(Header::new()), BitReader::new(&[]));
         self.has_member = false;
     }
 
     /// Returns `true` if the records of a batch can end here.
-    pub(in crate::record::codec) fn is_complete(&self) -> bool {
+    pub(in crate::record::compression) fn is_complete(&self) -> bool {
         self.is_between_members()
             || self.has_member && matches!(self.part, Part::Header(_) | Part::Padding)
     }
@@ -68,7 +68,7 @@ impl Pieces {
 
     /// Decompresses a part of `input` to the window, all bytes of which have been read. Returns `None` if the input is
     /// malformed, or the window is too small.
-    pub(in crate::record::codec) fn read(
+    pub(in crate::record::compression) fn read(
         &mut self,
         input: &mut &[u8],
         window: &mut Window<'_>,

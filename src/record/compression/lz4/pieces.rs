@@ -6,11 +6,11 @@
 use super::{
     BLOCK_CHECKSUMS, CONTENT_CHECKSUM, CONTENT_SIZE, FRONT_LEN, INDEPENDENT, Lz4, STORED, WORD,
 };
-use crate::record::codec::lz4_block::{LONG, MIN_MATCH};
-use crate::record::codec::window::Window;
+use crate::record::compression::lz4_block::{LONG, MIN_MATCH};
+use crate::record::compression::window::Window;
 
 /// The state between two chunks.
-pub(in crate::record::codec) struct Pieces {
+pub(in crate::record::compression) struct Pieces {
     part: Part,
     /// The first bytes of the part, of which `filled` have been read.
     front: [u8; MAX_HEADER_LEN],
@@ -53,10 +53,10 @@ enum Part {
 
 impl Pieces {
     /// The size of a window that is enough for any content.
-    pub(in crate::record::codec) const WINDOW: u32 = 1 << 16;
+    pub(in crate::record::compression) const WINDOW: u32 = 1 << 16;
 
     /// Returns a decoder that expects the first byte of a frame.
-    pub(in crate::record::codec) fn new() -> Self {
+    pub(in crate::record::compression) fn new() -> Self {
         Self {
             part: Part::Header,
             front: [0; MAX_HEADER_LEN],
@@ -72,13 +72,13 @@ impl Pieces {
     }
 
     /// Returns `true` if the input can end here.
-    pub(in crate::record::codec) fn is_complete(&self) -> bool {
+    pub(in crate::record::compression) fn is_complete(&self) -> bool {
         self.part == Part::End
     }
 
     /// Decompresses a part of `input` to the window, all bytes of which have been read. Returns `None` if the input is
     /// malformed, or the window is too small. An empty stored block ends the frame unless `lacks_content` is `true`.
-    pub(in crate::record::codec) fn read(
+    pub(in crate::record::compression) fn read(
         &mut self,
         input: &mut &[u8],
         window: &mut Window<'_>,

@@ -1,9 +1,9 @@
 //! The fast path gives the same results as the general code. The small variant has only the general code.
 
 use super::*;
-use crate::record::codec::bit_writer::BitWriter;
-use crate::record::codec::deflate;
-use crate::record::codec::split::Splitter;
+use crate::record::compression::bit_writer::BitWriter;
+use crate::record::compression::deflate;
+use crate::record::compression::split::Splitter;
 use fastrand::Rng;
 use std::vec;
 use std::vec::Vec;

@@ -1,5 +1,5 @@
 use super::*;
-use crate::record::codec::bit_writer::BitWriter;
+use crate::record::compression::bit_writer::BitWriter;
 use std::vec::Vec;
 
 /// Returns the code of a symbol when all codes have `width` bits.

@@ -2,8 +2,8 @@
 
 use super::codes::Entry;
 use super::{END_OF_BLOCK, Inflater, MAX_DISTANCES, MAX_MATCH, Output, extra_bits};
-use crate::record::codec::bit_reader::BitReader;
-use crate::record::codec::copy;
+use crate::record::compression::bit_reader::BitReader;
+use crate::record::compression::copy;
 
 /// A buffer for all of the content. Bytes that do not fit are only counted.
 pub(super) struct Whole<'b> {

@@ -12,7 +12,7 @@ impl ZstdDecoder {
     }
 
     /// Decompresses all frames, and fails if one needs a larger window than it declares.
-    pub(in crate::record::codec) fn decompress_strictly(
+    pub(in crate::record::compression) fn decompress_strictly(
         &mut self,
         input: &[u8],
         output: &mut [u8],

@@ -2,8 +2,8 @@
 
 use super::Pieces;
 use crate::error::Result;
-use crate::record::codec::malformed;
-use crate::record::codec::window::Window;
+use crate::record::compression::malformed;
+use crate::record::compression::window::Window;
 use crate::wire::copy_exact;
 use core::fmt;
 
