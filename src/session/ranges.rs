@@ -11,7 +11,7 @@ use core::fmt;
 pub struct ApiVersions {
     ranges: [Range; APIS],
     /// `true` if the broker has listed all APIs that it supports.
-    pub(super) is_complete: bool,
+    pub(crate) is_complete: bool,
 }
 
 /// The versions from `first` up to, but not including, `end`. An empty range is all zeros, so that an empty
@@ -80,7 +80,7 @@ impl ApiVersions {
 
     /// Returns `true` if the table has a place for this API.
     #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
-    pub(super) fn holds(api_key: ApiKey) -> bool {
+    pub(crate) fn holds(api_key: ApiKey) -> bool {
         usize::try_from(api_key.0).is_ok_and(|key| key < APIS)
     }
 

@@ -17,7 +17,7 @@ use crate::stream::{Decoder, EventKind};
 
 /// The names or ids with which an encoded request identifies its topics.
 #[derive(Default)]
-pub(super) struct Topics {
+pub(crate) struct Topics {
     /// The first name or id that is empty.
     pub(super) empty: Option<FieldId>,
     /// `true` if some name or id is not empty.
@@ -26,7 +26,7 @@ pub(super) struct Topics {
 
 impl Topics {
     /// Reads the names or ids in the body of a request.
-    pub(super) fn of(message: &MessageSchema, version: i16, mut body: &[u8]) -> Result<Self> {
+    pub(crate) fn of(message: &MessageSchema, version: i16, mut body: &[u8]) -> Result<Self> {
         let mut topics = Self::default();
         if first_with_ids(message.api_key).is_none() {
             return Ok(topics);
@@ -55,7 +55,7 @@ impl Topics {
 }
 
 /// Returns the first version of an API in which topics have an id instead of a name.
-pub(super) const fn first_with_ids(api_key: ApiKey) -> Option<i16> {
+pub(crate) const fn first_with_ids(api_key: ApiKey) -> Option<i16> {
     match api_key {
         ApiKey::PRODUCE | ApiKey::FETCH => Some(13),
         ApiKey::OFFSET_COMMIT | ApiKey::OFFSET_FETCH => Some(10),

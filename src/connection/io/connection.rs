@@ -1,8 +1,9 @@
 //! `Connection` and `AsyncConnection`, and how they move bytes. Their methods for requests are in `requests`.
 
 use super::{Error, Result};
+use crate::connection::{BufferedSession, Encoded, Progress, Sent, Turn};
 use crate::error::{ErrorKind, SessionFault};
-use crate::session::{ApiVersions, BufferedSession, Encoded, Progress, Sent, Session, Turn, fault};
+use crate::session::{ApiVersions, Session, fault};
 
 /// Defines a type of connection. `[async]` and `[.await]` are empty for the type that blocks. `pause` lets other
 /// tasks run.

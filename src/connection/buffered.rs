@@ -1,13 +1,15 @@
 //! A session with a buffer for each direction.
 
+use super::Refusal;
 use super::buffer::Buffer;
 use super::own::{OwnKeys, OwnVersions};
 use super::window::Window;
-use super::{Refusal, Response, Session, throttle, throttle_field};
 use crate::error::{Error, ErrorKind, Result, SessionFault};
 use crate::frame::answered_version;
 use crate::message::Message;
 use crate::schema::{MessageSchema, Role};
+use crate::session::fault;
+use crate::session::{Response, Session, throttle, throttle_field};
 use core::fmt;
 
 /// The state of a connection: a [`Session`], and a buffer for each direction.
@@ -97,7 +99,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         pub(super) fn check(&self) -> Result<()> {
             match self.session.incoming.error() {
                 Some(error) => Err(error),
-                None if self.is_closed => Err(super::fault(SessionFault::Closed)),
+                None if self.is_closed => Err(fault(SessionFault::Closed)),
                 None => Ok(()),
             }
         }
@@ -142,7 +144,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         let Some(response) = self.response_to(correlation_id)? else { return Ok(false) };
         let need = self.session.body_left();
         if need as usize != response.body_len {
-            return Err(super::fault(SessionFault::PartlyRead));
+            return Err(fault(SessionFault::PartlyRead));
         }
         if need as usize > self.arrived.capacity() {
             return Err(Error::new(ErrorKind::ResponseTooLarge { need }, 0));
@@ -159,7 +161,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
                     return Ok(Some(response));
                 }
                 _ if self.session.waiting.position(correlation_id).is_none() => {
-                    return Err(super::fault(SessionFault::Unanswered));
+                    return Err(fault(SessionFault::Unanswered));
                 }
                 Some(_) => self.skip(),
                 None => return Ok(None),
@@ -204,7 +206,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
             self.response.take_if(|response| message.accepts(response.api_key))
         else {
             // The caller waits for a request that was sent on another connection.
-            return Err(super::fault(SessionFault::Unanswered));
+            return Err(fault(SessionFault::Unanswered));
         };
         let body = take_body(&mut self.session, &mut self.arrived);
         let version = answered_version(message.api_key, version, body);
@@ -257,7 +259,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
     /// connection restarts.
     pub fn close(&mut self) -> Error {
         self.is_closed = true;
-        self.session.incoming.error().unwrap_or(super::fault(SessionFault::Closed))
+        self.session.incoming.error().unwrap_or(fault(SessionFault::Closed))
     }
 }
 

@@ -6,6 +6,7 @@ use crate::error::{Result, SessionFault};
 use crate::frame::answered_version;
 use crate::message::Message;
 use crate::schema::{ApiKey, MessageSchema};
+use crate::session::fault;
 use crate::stream::Decoder;
 
 /// The result of a step that only reads.
@@ -73,11 +74,11 @@ pub(super) fn begun<'t, const N: usize>(
     let Some(response) = kafka.response_to(correlation_id)? else { return Ok(None) };
     if !message.accepts(response.api_key) {
         // The request was sent on another connection.
-        return Err(super::fault(SessionFault::Unanswered));
+        return Err(fault(SessionFault::Unanswered));
     }
     let unread = body.as_ref().map_or(response.body_len, |body| body.decoder.remaining() as usize);
     if kafka.session.body_left() as usize != unread {
-        return Err(super::fault(SessionFault::PartlyRead));
+        return Err(fault(SessionFault::PartlyRead));
     }
     if body.is_none() {
         // The first two bytes decide the version of an ApiVersions response.

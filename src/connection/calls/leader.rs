@@ -3,10 +3,10 @@
 use super::Next;
 use crate::api::metadata::*;
 use crate::compose;
+use crate::connection::{BufferedSession, Progress};
 use crate::error::{Error, ErrorCode, ErrorKind, Result};
 use crate::pinned::Nullable;
 use crate::schema::FieldId;
-use crate::session::{BufferedSession, Progress};
 use heapless::{String, Vec};
 
 pin!(METADATA, RESPONSE: 5 of MetadataRequest);
@@ -33,7 +33,7 @@ pub struct Leader {
 ///
 /// It keeps only one broker: the leader that the previous response has named, or else the first. If that is not the leader, the
 /// call needs another response.
-pub(in crate::session) struct LeaderSearch {
+pub(in crate::connection) struct LeaderSearch {
     partition: i32,
     /// The id of the partition's leader, once the response has named it.
     leader_id: Option<i32>,
@@ -50,7 +50,7 @@ pub(in crate::session) struct LeaderSearch {
 }
 
 impl LeaderSearch {
-    pub(in crate::session) const fn new(partition: i32) -> Self {
+    pub(in crate::connection) const fn new(partition: i32) -> Self {
         Self {
             partition,
             leader_id: None,
@@ -67,7 +67,7 @@ impl LeaderSearch {
     /// Reads the response. The result is `true` if the broker that has been kept is the leader.
     // Inlined into a program, this would take more flash, since its variables would be far from the stack pointer.
     #[inline(never)]
-    pub(in crate::session) fn step<const N: usize>(
+    pub(in crate::connection) fn step<const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,
     ) -> Result<Progress<bool>> {
@@ -121,7 +121,7 @@ impl LeaderSearch {
     }
 
     /// Returns the broker that has been kept.
-    pub(in crate::session) fn finish(self) -> Result<Leader> {
+    pub(in crate::connection) fn finish(self) -> Result<Leader> {
         let Self { node_id, host, host_len, port, partitions, .. } = self;
         let fault = |kind| Error { kind, offset: 0, field: MetadataResponseBroker::host.id() };
         if host_len as usize > MAX_HOST_LEN {
@@ -138,7 +138,7 @@ impl LeaderSearch {
 
 impl<const N: usize> BufferedSession<'_, N> {
     #[inline(never)]
-    pub(in crate::session) fn submit_metadata(&mut self, topic: &str) -> Result<()> {
+    pub(in crate::connection) fn submit_metadata(&mut self, topic: &str) -> Result<()> {
         let topics = Nullable(Some([compose!(MetadataRequestTopic { name: Some(topic) })]));
         let request = compose!(MetadataRequest { topics, allow_auto_topic_creation: false });
         self.submit_call(METADATA, request, RESPONSE)

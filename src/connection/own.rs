@@ -1,8 +1,8 @@
 //! The APIs that Kafka does not have: their keys, and the versions that the broker supports.
 
-use super::fault;
 use crate::error::{Error, ErrorKind, Result, SessionFault};
 use crate::schema::{ApiKey, MessageSchema, StructId, Versions};
+use crate::session::fault;
 use heapless::{Deque, LinearMap};
 
 /// The keys that the program has chosen for requests that are defined without one.

@@ -4,15 +4,16 @@ use super::Result;
 #[cfg(feature = "std")]
 use super::keep::{Keep, Kept};
 use crate::capture::Capture;
+use crate::connection::buffered::Received;
+use crate::connection::negotiate::Negotiate;
+use crate::connection::{BufferedSession, Encoded, Progress, Sent, steps};
 use crate::error::SessionFault;
 #[cfg(feature = "std")]
 use crate::message::OwnedMessage;
 use crate::message::{AsMessage, FieldType, Message, Request};
 use crate::pinned::{Pinned, Source};
 use crate::schema::MessageSchema;
-use crate::session::buffered::Received;
-use crate::session::negotiate::Negotiate;
-use crate::session::{BufferedSession, Encoded, Progress, Sent, fault, tasks};
+use crate::session::fault;
 
 /// The response to the request `Q`, which borrows bytes for `'r`.
 type ResponseTo<'a, 'r, Q> = <<Q as AsMessage<'a>>::Message as Request<'a>>::Response<'r>;
@@ -163,7 +164,7 @@ macro_rules! requests {
                 let mut kept = C::absent(C::Of::DEFAULT);
                 let mut body = None;
                 self.session.give_up_through(sent.correlation_id);
-                while tasks::capture(&mut body, sent.correlation_id, &mut self.session, &mut kept)? == Progress::Waiting {
+                while steps::capture(&mut body, sent.correlation_id, &mut self.session, &mut kept)? == Progress::Waiting {
                     self.fill()$($await)*?;
                 }
                 Ok(kept)
@@ -184,7 +185,7 @@ macro_rules! requests {
                 kept.__reset(C::Of::DEFAULT);
                 let (correlation_id, mut body) = (sent.correlation_id, None);
                 self.session.give_up_through(correlation_id);
-                self.until(|session| tasks::capture(&mut body, correlation_id, session, kept))$($await)*
+                self.until(|session| steps::capture(&mut body, correlation_id, session, kept))$($await)*
             }
 
             /// Negotiates if it is not known which versions of this request the broker supports.
@@ -280,10 +281,10 @@ pub(super) mod blocking {
             $result
         };
     }
-    pub(in crate::session::io) use result;
+    pub(in crate::connection::io) use result;
 
     #[inline(always)]
-    pub(in crate::session::io) fn finish<X, Y>(untyped: X, finish: impl FnOnce(X) -> Y) -> Y {
+    pub(in crate::connection::io) fn finish<X, Y>(untyped: X, finish: impl FnOnce(X) -> Y) -> Y {
         finish(untyped)
     }
 
@@ -296,10 +297,10 @@ pub(super) mod blocking {
 #[cfg(feature = "embedded-io-async")]
 pub(super) mod asynchronous {
     use super::*;
-    use crate::session::io::Typed;
+    use crate::connection::io::Typed;
 
     macro_rules! future { ($result:ty) => { Typed<impl Future, $result> }; }
-    pub(in crate::session::io) use future;
+    pub(in crate::connection::io) use future;
 
     requests! {
         AsyncConnection over embedded_io_async, [async], [.await],

@@ -1,11 +1,11 @@
 //! The methods with which both types of connections authenticate with SASL.
 
 use super::Result;
+use crate::connection::{Accepted, BufferedSession, Turn, login};
 #[cfg(doc)]
 use crate::error::SessionFault;
 use crate::schema::ApiKey;
 use crate::session::sasl::Mechanism;
-use crate::session::{Accepted, BufferedSession, Turn, login};
 
 /// Defines the methods. `[async]` and `[.await]` are empty for the type that blocks.
 macro_rules! logins {

@@ -38,7 +38,8 @@ impl<const N: usize> BufferedSession<'_, N> {
         let sent = self.admit(request)?;
         // Only `finish` may complete the request. The bytes before an empty gap could be all of it, so they wait too.
         let at = if gap.len == 0 { 0 } else { gap.at };
-        let (head, tail) = self.unsent.take_front(usize::MAX).split_at_checked(at).unwrap_or_default();
+        let (head, tail) =
+            self.unsent.take_front(usize::MAX).split_at_checked(at).unwrap_or_default();
         Ok(Submitted { sent, head, tail, is_closed: &mut self.is_closed })
     }
 }

@@ -1,10 +1,11 @@
 //! Copies a response into a vector.
 
+use crate::connection::{BufferedSession, Progress};
 use crate::error::Result;
 use crate::frame::answered_version;
 use crate::message::{Message, OwnedMessage};
 use crate::schema::MessageSchema;
-use crate::session::{BufferedSession, Progress, throttle_time_ms};
+use crate::session::throttle_time_ms;
 use std::vec::Vec;
 
 /// A response of any size that is being copied into a vector.

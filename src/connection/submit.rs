@@ -1,10 +1,7 @@
 //! Encodes a request into the outgoing buffer, and finds room for it among those in flight.
 
-use super::choice::choose;
-use super::in_flight::Slot;
 use super::numbering::number;
-use super::topics::{Topics, first_with_ids};
-use super::{ApiVersions, BufferedSession, Sent, fault};
+use super::{BufferedSession, Sent};
 use crate::error::{Result, SessionFault};
 use crate::frame::{
     RequestHeader, WriteFields, Written, is_answered, request_message, write_request,
@@ -12,6 +9,10 @@ use crate::frame::{
 use crate::message::{AsMessage, Message, Request};
 use crate::pinned::{Pinned, Source};
 use crate::schema::{ApiKey, MessageSchema, Versions};
+use crate::session::choice::choose;
+use crate::session::in_flight::Slot;
+use crate::session::topics::{Topics, first_with_ids};
+use crate::session::{ApiVersions, fault};
 use crate::wire::Writer;
 
 /// A request at the start of the outgoing buffer. It does not count as in flight yet, so dropping this withdraws it.
@@ -169,7 +170,10 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
 
     /// Counts a request as in flight, and closes the session until [`end_write`](Self::end_write). So no error and no
     /// cancellation can leave half a frame on an open connection. Returns the final correlation id.
-    pub(super) fn begin_write(&mut self, Encoded { mut slot, is_answered, len }: Encoded) -> Result<i32> {
+    pub(super) fn begin_write(
+        &mut self,
+        Encoded { mut slot, is_answered, len }: Encoded,
+    ) -> Result<i32> {
         number(&mut slot, self.unsent.whole().get_mut(..len).unwrap_or_default());
         self.session.count(slot, is_answered)?;
         self.unsent.fill(len);

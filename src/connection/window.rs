@@ -1,6 +1,6 @@
 //! Limits how far requests are written ahead of responses.
 
-use super::Session;
+use crate::session::Session;
 use heapless::Deque;
 
 /// The number of bytes that may be written while the broker owes a response to an earlier request.

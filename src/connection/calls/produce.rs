@@ -4,11 +4,11 @@ use super::OffsetReply;
 use crate::api::constants::Acks;
 use crate::api::produce::*;
 use crate::compose;
+use crate::connection::BufferedSession;
 use crate::error::Result;
 use crate::message::{Message, Records};
 use crate::pinned::{Nullable, Source, in_place};
 use crate::record::{BatchOptions, Record, ValueSum, encode_batch, large_batch};
-use crate::session::BufferedSession;
 use crate::session::in_flight::Slot;
 use crate::wire::{Place, VersionSet};
 
@@ -19,14 +19,14 @@ pin!(PRODUCE, RESPONSE: 7 of ProduceRequest);
 const TIMEOUT_MS: i32 = 10_000;
 
 impl OffsetReply {
-    pub(in crate::session) const PRODUCE: Self =
+    pub(in crate::connection) const PRODUCE: Self =
         Self::new(PartitionProduceResponse::error_code, PartitionProduceResponse::base_offset);
 }
 
 impl<const N: usize> BufferedSession<'_, N> {
     /// Adds a Produce request with one batch. Returns `false` instead if there is no record, since brokers refuse an empty batch.
     // In an `async fn`, the iterator's type would keep `tokio::spawn` from accepting records that a closure maps.
-    pub(in crate::session) fn submit_produce<'r>(
+    pub(in crate::connection) fn submit_produce<'r>(
         &mut self,
         topic: &str,
         partition: i32,
@@ -42,7 +42,7 @@ impl<const N: usize> BufferedSession<'_, N> {
 
     /// Adds a Produce request without the record's value. Returns the number of unsent bytes that precede the value. At least
     /// the count of the record's headers follows it, so writing the value never completes the request.
-    pub(in crate::session) fn submit_produce_large(
+    pub(in crate::connection) fn submit_produce_large(
         &mut self,
         topic: &str,
         partition: i32,

@@ -1,8 +1,8 @@
 //! `Producing` and `AsyncProducing`, which take the value of `produce_large` in chunks.
 
 use super::Result;
+use crate::connection::calls::OffsetReply;
 use crate::error::{Error, ErrorKind, SessionFault};
-use crate::session::calls::OffsetReply;
 use crate::session::fault;
 use core::fmt;
 

@@ -4,16 +4,16 @@ use super::Next;
 use crate::api::constants::{IsolationLevel, ReplicaId};
 use crate::api::list_offsets::*;
 use crate::compose;
+use crate::connection::{BufferedSession, Progress};
 use crate::error::{ErrorCode, Result};
 use crate::record::hash_key;
 use crate::schema::{Field, FieldId};
-use crate::session::{BufferedSession, Progress};
 
 // This is the first version with an isolation level.
 pin!(LIST_OFFSETS, RESPONSE: 2 of ListOffsetsRequest);
 
 /// Reads a response that has an error code and an offset for one partition.
-pub(in crate::session) struct OffsetReply {
+pub(in crate::connection) struct OffsetReply {
     code_field: FieldId,
     offset_field: FieldId,
     code: i16,
@@ -21,7 +21,7 @@ pub(in crate::session) struct OffsetReply {
 }
 
 impl OffsetReply {
-    pub(in crate::session) const LIST_OFFSETS: Self =
+    pub(in crate::connection) const LIST_OFFSETS: Self =
         Self::new(ListOffsetsPartitionResponse::error_code, ListOffsetsPartitionResponse::offset);
 
     pub(super) const fn new(code: Field<i16>, offset: Field<i64>) -> Self {
@@ -34,7 +34,7 @@ impl OffsetReply {
         }
     }
 
-    pub(in crate::session) fn step<const N: usize>(
+    pub(in crate::connection) fn step<const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,
     ) -> Result<Progress<i64>> {
@@ -63,7 +63,7 @@ pub(super) struct End {
 }
 
 impl<const N: usize> BufferedSession<'_, N> {
-    pub(in crate::session) fn submit_list_offsets(
+    pub(in crate::connection) fn submit_list_offsets(
         &mut self,
         topic: &str,
         partition_index: i32,
@@ -79,12 +79,12 @@ impl<const N: usize> BufferedSession<'_, N> {
     }
 
     /// Keeps the end of a partition until the next call's request.
-    pub(in crate::session) fn keep_end(&mut self, topic: &str, partition: i32, offset: i64) {
+    pub(in crate::connection) fn keep_end(&mut self, topic: &str, partition: i32, offset: i64) {
         self.calls.end = Some(End { partition: (hash_key(topic.as_bytes()), partition), offset });
     }
 
     /// Returns the end that has been kept, if it is that of this partition.
-    pub(in crate::session) fn kept_end(&self, topic: &str, partition: i32) -> Option<i64> {
+    pub(in crate::connection) fn kept_end(&self, topic: &str, partition: i32) -> Option<i64> {
         let end = self.calls.end?;
         (end.partition == (hash_key(topic.as_bytes()), partition)).then_some(end.offset)
     }

@@ -1,12 +1,13 @@
 //! A connection's steps in asking for the broker's versions.
 
 use super::own::OwnVersions;
-use super::{ApiVersions, BufferedSession, Negotiation, Outcome, Turn};
+use super::{BufferedSession, Turn};
 use crate::api::api_versions::ApiVersionsRequest;
 use crate::error::Result;
 use crate::message::Message;
 use crate::pinned::Pinned;
 use crate::schema::{ApiKey, Versions};
+use crate::session::{ApiVersions, Negotiation, Outcome};
 
 /// Any version of the request that a connection can choose.
 // With `Pinned`, a program that negotiates only for its login links no second writer of headers.

@@ -4,10 +4,10 @@
 //! both counted from 0, the second would take that response for its own, and could report a refused record as stored. A global
 //! counter would start again after a reset, while a modem keeps the socket. So the first id is a hash of the request.
 
-use super::in_flight::Slot;
 use crate::frame::{SIZE, fixed};
 use crate::record::hash_key;
 use crate::schema::ApiKey;
+use crate::session::in_flight::Slot;
 
 /// The bit that is set in a hashed id. The ids after it have room for 2^30 requests before they begin at 0 again.
 const HASHED: i32 = 1 << 29;

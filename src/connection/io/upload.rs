@@ -1,11 +1,12 @@
 //! Sends a request whose gap the program fills from chunks.
 
 use super::{Error, Result};
+use crate::connection::upload::Submitted;
+use crate::connection::{BufferedSession, Encoded, Sent};
 use crate::error::{ErrorKind, SessionFault};
 use crate::message::Request;
 use crate::pinned::{Pinned, Source};
-use crate::session::upload::Submitted;
-use crate::session::{BufferedSession, Encoded, Sent, fault};
+use crate::session::fault;
 use crate::wire::{Place, WithGaps};
 use core::fmt;
 use core::marker::PhantomData;
@@ -159,7 +160,7 @@ impl<T> State<'_, T> {
 #[cfg(feature = "embedded-io")]
 pub(super) mod blocking {
     use super::*;
-    use crate::session::io::requests::blocking::{finish, result};
+    use crate::connection::io::requests::blocking::{finish, result};
 
     upload! {
         /// A request that has been sent up to its gap. [`Connection::upload`](crate::Connection::upload) returns it,
@@ -175,8 +176,8 @@ pub(super) mod blocking {
 #[cfg(feature = "embedded-io-async")]
 pub(super) mod asynchronous {
     use super::*;
-    use crate::session::io::Typed;
-    use crate::session::io::requests::asynchronous::future;
+    use crate::connection::io::Typed;
+    use crate::connection::io::requests::asynchronous::future;
 
     upload! {
         /// A request that has been sent up to its gap. [`AsyncConnection::upload`](crate::AsyncConnection::upload)

@@ -32,11 +32,11 @@ pub(super) use leader::LeaderSearch;
 pub(super) use offset::OffsetReply;
 
 use super::{BufferedSession, Encoded};
-use super::in_flight::Slot;
 use crate::error::{Error, ErrorKind, Result};
 use crate::message::Request;
 use crate::pinned::{Pinned, Source};
 use crate::schema::{ApiKey, FieldId};
+use crate::session::in_flight::Slot;
 use crate::stream::{Scan, Step};
 use core::mem;
 

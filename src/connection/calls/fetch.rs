@@ -4,19 +4,19 @@ use super::Next;
 use crate::api::constants::IsolationLevel;
 use crate::api::fetch::*;
 use crate::compose;
+use crate::connection::{BufferedSession, Progress};
 use crate::error::{Error, ErrorCode, Result};
 use crate::record::Feed;
-use crate::session::{BufferedSession, Progress};
 use crate::stream::{Chunk, Scan};
 
 // Event Hubs has no later version.
 pin!(FETCH, RESPONSE: 6 of FetchRequest);
 
 /// A Fetch request for one partition, and the position in its response.
-pub(in crate::session) struct Fetch<'t> {
-    pub(in crate::session) topic: &'t str,
-    pub(in crate::session) partition: i32,
-    pub(in crate::session) max_wait_ms: i32,
+pub(in crate::connection) struct Fetch<'t> {
+    pub(in crate::connection) topic: &'t str,
+    pub(in crate::connection) partition: i32,
+    pub(in crate::connection) max_wait_ms: i32,
     max_bytes: i32,
     stage: Stage,
     /// The committed end of the partition, once the response has told it.
@@ -33,7 +33,7 @@ enum Stage {
 }
 
 impl<'t> Fetch<'t> {
-    pub(in crate::session) const fn new(topic: &'t str, partition: i32, max_bytes: i32) -> Self {
+    pub(in crate::connection) const fn new(topic: &'t str, partition: i32, max_bytes: i32) -> Self {
         Self {
             topic,
             partition,
@@ -45,17 +45,17 @@ impl<'t> Fetch<'t> {
         }
     }
 
-    pub(in crate::session) const fn is_unsent(&self) -> bool {
+    pub(in crate::connection) const fn is_unsent(&self) -> bool {
         matches!(self.stage, Stage::Unsent)
     }
 
     /// Returns `true` if the response says that no committed record has `offset` or a later one.
-    pub(in crate::session) fn ends_before(&self, offset: i64) -> bool {
+    pub(in crate::connection) fn ends_before(&self, offset: i64) -> bool {
         self.end.is_some_and(|end| (0..=offset).contains(&end))
     }
 
     #[inline(never)]
-    pub(in crate::session) fn submit<const N: usize>(
+    pub(in crate::connection) fn submit<const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,
         fetch_offset: i64,
@@ -76,7 +76,7 @@ impl<'t> Fetch<'t> {
     }
 
     /// Reads until `feed` has an item. The result is `false` at the end of the response.
-    pub(in crate::session) fn step<const N: usize>(
+    pub(in crate::connection) fn step<const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,
         feed: &mut impl Feed,

@@ -1,8 +1,8 @@
 //! `Events` and `AsyncEvents`, which read a response in the program's own loop.
 
 use super::Result;
+use crate::connection::{Sent, cursor::Cursor};
 use crate::message::Message;
-use crate::session::{Sent, cursor::Cursor};
 use crate::stream::Event;
 use core::fmt;
 

@@ -1,8 +1,8 @@
 //! The cursors of `fetch` and `download`, which read a Fetch response in the program's own loop.
 
 use super::Result;
+use crate::connection::calls::Fetch;
 use crate::record::{Page, PageFeed, RecordFeed, StreamedRecord, TransactionSlot};
-use crate::session::calls::Fetch;
 use core::fmt;
 
 /// Defines both cursors of a type of connection. `[async]` and `[.await]` are empty for the type that blocks.

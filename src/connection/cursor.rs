@@ -1,10 +1,11 @@
 //! Reads a response one event at a time, without I/O.
 
-use super::tasks::{Awaited, Body, begun};
-use super::{BufferedSession, Sent, throttle_field};
+use super::steps::{Awaited, Body, begun};
+use super::{BufferedSession, Sent};
 use crate::error::Result;
 use crate::message::Message;
 use crate::schema::Field;
+use crate::session::throttle_field;
 use crate::stream::{Chunk, Event, EventKind};
 
 /// A position among the events of a response.

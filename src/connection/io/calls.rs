@@ -2,9 +2,9 @@
 
 use super::{Result, fetching, producing};
 use crate::api::constants::ListOffsetsTimestamp;
+use crate::connection::calls::{Fetch, Leader, LeaderSearch, OffsetReply};
 use crate::error::ErrorCode;
 use crate::record::{PageFeed, PartitionReader, Record, RecordFeed, ValueSum};
-use crate::session::calls::{Fetch, Leader, LeaderSearch, OffsetReply};
 #[cfg(doc)]
 use crate::{ErrorKind, record::Page, record::StreamedRecord, session::io::Error};
 

@@ -1,6 +1,6 @@
 //! Authenticates with SASL (KIP-43, KIP-152, KIP-368).
 
-use super::{BufferedSession, Response, Session, Turn};
+use super::{BufferedSession, Turn};
 use crate::ErrorCode;
 use crate::api::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 use crate::api::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
@@ -8,7 +8,9 @@ use crate::error::{Error, ErrorKind, Result, SessionFault};
 use crate::message::{Array, Message};
 use crate::pinned::{Pinned, in_place};
 use crate::schema::ApiKey;
+use crate::session::fault;
 use crate::session::sasl::{Mechanism, Reply, Step};
+use crate::session::{Response, Session};
 use crate::stream::{Decoder, EventKind};
 use core::{fmt, iter};
 
@@ -170,7 +172,7 @@ impl State {
         let auth_bytes = in_place(|out| match *step.insert(mechanism.respond(challenge, out)?) {
             Step::Send(len) => Ok(len),
             // There is nothing to send, so this abandons the request.
-            Step::Done | Step::Busy => Err(super::fault(SessionFault::Authentication)),
+            Step::Done | Step::Busy => Err(fault(SessionFault::Authentication)),
         });
         let request = crate::compose!(SaslAuthenticateRequest { auth_bytes });
         let written = pinned.write_request(&header, request, kafka.unsent.whole());
