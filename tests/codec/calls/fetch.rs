@@ -58,6 +58,21 @@ fn damaged(at: usize) -> Broker {
 }
 
 #[test]
+fn a_damaged_magic_byte_in_a_partly_read_batch_is_an_error() {
+    for (bit, incoming) in (0..8).flat_map(|bit| [(bit, 32), (bit, 512)]) {
+        let mut broker = Broker::new();
+        (0..2)
+            .for_each(|_| broker.append(&[record(b"first"), record(b"second")], Compression::None));
+        broker.log.batches[0].1[16] ^= 1 << bit;
+        let (kafka, reader, got) =
+            (&mut broker.connect(incoming), &mut PartitionReader::new(1), &mut vec![]);
+        assert!(matches!(kind(block_on(fetch(kafka, reader, got))), ErrorKind::Batch(_)), "{bit}");
+        assert!(matches!(kind(block_on(download(kafka, reader))), ErrorKind::Batch(_)), "{bit}");
+        assert_eq!((reader.next_offset(), got.len()), (1, 0), "{bit}");
+    }
+}
+
+#[test]
 fn a_damaged_batch_that_fits_returns_no_record_and_can_be_skipped() {
     const CRC: usize = 17;
     let size = damaged(0).log.batches[1].1.len();
