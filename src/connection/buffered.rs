@@ -33,6 +33,8 @@ pub struct BufferedSession<'b, const N: usize = 4> {
     /// `true` once the connection has ended, and also from the start of a write until its flush has succeeded. So the connection
     /// stays closed after any error or cancellation of a write.
     pub(super) is_closed: bool,
+    /// `true` if a call has failed because of the throttle time of the last response.
+    pub(super) is_throttle_reported: bool,
     pub(super) calls: super::calls::Calls,
 }
 
@@ -58,6 +60,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
             last_id: 0,
             wanted: 0,
             is_closed: false,
+            is_throttle_reported: false,
             calls: super::calls::Calls::NONE,
         }
     }
@@ -189,6 +192,9 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         self.arrived.keep(input.len());
         if let Ok(Some(response)) = &response {
             self.last_id = response.correlation_id;
+            // Some responses have no throttle time, and others are skipped.
+            self.session.throttle(0);
+            self.is_throttle_reported = false;
         }
         response
     }

@@ -115,8 +115,10 @@ impl<const N: usize> BufferedSession<'_, N> {
     }
 
     fn check_quota(&mut self) -> Result<()> {
-        match mem::take(&mut self.session.throttle_time_ms) {
-            time_ms @ 1.. => Err(Error::new(ErrorKind::Throttled { time_ms: time_ms as u32 }, 0)),
+        match self.session.throttle_time_ms {
+            time_ms @ 1.. if !mem::replace(&mut self.is_throttle_reported, true) => {
+                Err(Error::new(ErrorKind::Throttled { time_ms: time_ms as u32 }, 0))
+            }
             _ => Ok(()),
         }
     }

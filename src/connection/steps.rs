@@ -86,8 +86,6 @@ pub(super) fn begun<'t, const N: usize>(
         let Some(front) = kafka.peek(len) else { return Ok(None) };
         let version = answered_version(message.api_key, response.version, front);
         let decoder = Decoder::new(message, version, response.body_len)?;
-        // Some responses and versions have no throttle time.
-        kafka.session.throttle(0);
         *body = Some(Body { decoder, offset: response.body_offset });
     }
     Ok(body.as_mut())

@@ -6,7 +6,7 @@ use core::fmt;
 
 /// The versions of each of Kafka's APIs that one broker supports. Takes two bytes for each API.
 ///
-/// [`BufferedSession::versions_of`](super::BufferedSession::versions_of) also knows APIs that Kafka does not have.
+/// A connection's `session().versions_of` also knows APIs that Kafka does not have.
 #[derive(Clone)]
 pub struct ApiVersions {
     ranges: [Range; APIS],

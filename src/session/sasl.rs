@@ -1,6 +1,6 @@
 //! SASL mechanisms, without allocation.
 //!
-//! A [`Mechanism`] responds to the broker's challenges, and [`Login`](crate::session::Login) sends the responses.
+//! A [`Mechanism`] responds to the broker's challenges, and a connection's `login` sends the responses.
 //! [`Plain`] sends the password in clear text. `Scram` (feature `scram`) proves that the client knows the
 //! password without sending it. [`OauthBearer`] sends a token.
 

@@ -68,8 +68,10 @@ macro_rules! connection {
                 self.session.session_mut().versions_mut()
             }
 
-            /// Returns the throttle time of the last response that was read, in milliseconds. The broker ignores the connection
-            /// for that time, so wait before the next request. It is 0 unless a quota is exceeded.
+            /// Returns the throttle time of the last response in milliseconds, once that field has been read. It is 0 unless a quota
+            /// is exceeded. The broker ignores the connection for that time, so wait before you `send` the next request.
+            ///
+            /// The calls for one partition do not need this. After a throttled response, the next one fails once with the time.
             #[doc(alias = "quota")]
             pub const fn throttle_time_ms(&self) -> u32 {
                 match self.session.session().throttle_time_ms() {

@@ -1,6 +1,6 @@
 //! The frames of the gateway's own login.
 
-// `session::Login` needs a session with its negotiation and its encoder, which would add 20 KB of flash. No ApiVersions
+// A connection's login needs a session with its negotiation and its encoder, which would add 20 KB of flash. No ApiVersions
 // request comes first, since a broker takes it as a reason to close a connection whose session has ended.
 
 use crate::api::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};

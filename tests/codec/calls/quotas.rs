@@ -7,6 +7,7 @@ fn wait<T: std::fmt::Debug>(result: Result<T, Error>, kafka: &mut Kafka) {
     let error = result.unwrap_err();
     assert_eq!((error.remedy(), error.throttle_time_ms()), (Remedy::Wait, 700), "{error}");
     assert_eq!(error.to_string(), "a quota is exceeded: wait for 700 ms");
+    assert_eq!(kafka.throttle_time_ms(), 700);
     assert!(std::mem::take(&mut kafka.io_mut().is_muted) && kafka.is_open());
 }
 
