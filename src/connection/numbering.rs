@@ -15,18 +15,24 @@ const HASHED: i32 = 1 << 29;
 /// Gives the request in `frame` and its `slot` a hashed id, unless the connection has had one.
 ///
 /// The requests of a negotiation or a login keep their ids. They are the same on each connection, so their hash would be too.
+#[inline]
 pub(super) fn number(slot: &mut Slot, frame: &mut [u8]) {
     let is_preamble = matches!(
         slot.api_key,
         ApiKey::API_VERSIONS | ApiKey::SASL_HANDSHAKE | ApiKey::SASL_AUTHENTICATE
     );
-    if slot.correlation_id >= HASHED || is_preamble {
-        return;
+    if slot.correlation_id < HASHED && !is_preamble {
+        slot.correlation_id = write_hash(frame);
     }
-    slot.correlation_id = HASHED | (hash_key(frame) & (HASHED - 1));
+}
+
+/// Replaces the correlation id in `frame` with a hash of the frame, and returns the new id.
+fn write_hash(frame: &mut [u8]) -> i32 {
+    let id = HASHED | (hash_key(frame) & (HASHED - 1));
     if let Some(front) = frame.first_chunk_mut::<{ SIZE.end + fixed::CORRELATION_ID.end }>()
-        && let Some(id) = front.last_chunk_mut()
+        && let Some(bytes) = front.last_chunk_mut()
     {
-        *id = slot.correlation_id.to_be_bytes();
+        *bytes = id.to_be_bytes();
     }
+    id
 }

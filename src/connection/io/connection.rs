@@ -187,7 +187,8 @@ macro_rules! connection {
             /// Ends the session, as the stream has ended.
             #[cold]
             fn ended(&mut self) -> Error<T::Error> {
-                self.session.close().into()
+                self.session.close();
+                fault(SessionFault::Closed).into()
             }
 
             /// Returns the error of a read, unless the read was only interrupted. Ends the session except after a timeout.
