@@ -10,7 +10,7 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::Duration;
 
-/// Starts a broker that accepts one connection after another. It answers each time that it is told to.
+/// Starts a broker that accepts one connection after another. It sends one response each time that it is told to.
 fn broker() -> (SocketAddr, Sender<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("there is a free port");
     let address = listener.local_addr().expect("is bound");
@@ -22,10 +22,13 @@ fn broker() -> (SocketAddr, Sender<()>) {
             let (mut stream, mut buffer) = (stream?, [0; 1_000]);
             while let len @ 1.. = stream.read(&mut buffer)? {
                 embedded_io::Write::write(&mut peer, &buffer[..len]).expect("never fails");
-                if may_answer.recv().is_err() {
-                    return Ok(());
+                while let Some(size) = peer.outbox.first_chunk() {
+                    let len = 4 + u32::from_be_bytes(*size) as usize;
+                    if may_answer.recv().is_err() {
+                        return Ok(());
+                    }
+                    stream.write_all(peer.outbox.drain(..len).as_slice())?;
                 }
-                stream.write_all(&std::mem::take(&mut peer.outbox))?;
             }
         }
         io::Result::Ok(())
@@ -67,7 +70,6 @@ fn a_connection_survives_a_timeout_and_can_be_opened_again() {
 
         let socket = kafka.io_mut().get_mut().expect("is open");
         socket.set_read_timeout(Some(Duration::from_secs(60))).expect("is not zero");
-        // The broker may read both requests at once, or one after the other.
         answer.send(()).and_then(|()| answer.send(())).expect("the broker runs");
         let response = kafka.call(&beat(number + 1)).expect("is answered");
         assert_eq!(response.throttle_time_ms, number + 1);
