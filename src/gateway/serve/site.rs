@@ -187,7 +187,8 @@ pub trait Upstream {
     ///
     /// `serve` calls this after a flush, if records with acks 0 may be on their way and it cannot send a Metadata request to
     /// confirm that they have arrived. It then reads for at most [`broker_ms`](Timeouts::broker_ms) until the broker closes
-    /// its side, which proves that the broker has read them. After `false`, it has no such proof, and waits for two seconds.
+    /// its side, which proves that the broker has read them. After `false`, it has no such proof, and waits for two seconds,
+    /// so a slow link can lose those records. Return `false` only if the transport cannot close one side.
     ///
     /// An implementation without this method does not compile:
     ///
