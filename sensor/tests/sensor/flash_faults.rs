@@ -212,6 +212,28 @@ fn any_damaged_word_costs_at_most_one_record_and_is_counted() {
 }
 
 #[test]
+fn a_damaged_record_is_counted_if_its_send_has_succeeded_through_a_glitch() {
+    let mut losses = 0;
+    for (operation, len) in (0..).flat_map(|operation| [(operation, 1), (operation, 1_000)]) {
+        let (_context, cluster, flash) =
+            (Context(format!("{len} at {operation}")), cluster(), chip());
+        let mut sensor = boot(&CONFIG, &flash);
+        sensor.send(b"1").unwrap();
+        flash.model.chip().fault = Some((Fault::Glitch(len), operation));
+        let result = sensor.send(b"wwww");
+        if flash.model.chip().fault.take().is_some() {
+            return assert!(losses > 0);
+        } else if result.is_ok() {
+            let at = flash.model.chip().bytes.windows(4).rposition(|bytes| bytes == b"wwww");
+            flash.model.chip().bytes[at.unwrap()] ^= 1;
+            let status = wake(&CONFIG, &flash, &cluster, &[]);
+            assert_eq!(status.delivered + status.lost, 2, "{status:?}");
+            losses += status.lost;
+        }
+    }
+}
+
+#[test]
 fn either_copy_of_the_state_suffices_and_the_loss_of_both_is_counted() {
     for (pages, expected, uncertain) in
         [(0..2, "01234", 0), (2..4, "01234", 0), (0..4, "01201234", 5)]
