@@ -38,8 +38,8 @@ pub(super) enum Phase {
     Asleep,
     Idle,
     Connected {
-        /// `true` if the connection has had the whole flush so far.
-        is_first: bool,
+        /// The party for which the connection was opened, if that began the flush.
+        first: Option<Party>,
         connection: Connection,
     },
 }
@@ -277,9 +277,9 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             (Party::Commands, Some(reader)) => (reader.route().versions(), reader.attempts()),
             _ => (store.route().versions(), &mut self.readings),
         };
-        let is_first = matches!(self.phase, Phase::Asleep);
+        let first = matches!(self.phase, Phase::Asleep).then_some(party);
         let connection = Connection::new(party, versions, attempts.is_refused());
-        (self.phase, self.silence) = (Phase::Connected { is_first, connection }, None);
+        (self.phase, self.silence) = (Phase::Connected { first, connection }, None);
         Ok(Next::Connect)
     }
 
@@ -349,8 +349,9 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     }
 
     pub(crate) fn stop_with(&mut self, now: Time, mut reader: Option<&mut (dyn Reader + '_)>) {
-        if let Phase::Connected { is_first, ref connection, .. } = self.phase {
+        if let Phase::Connected { first, ref connection, .. } = self.phase {
             let (party, has_responded) = (connection.party(), connection.has_responded());
+            let is_first = first == Some(party);
             // These count as failures, or short flushes would never get past an address that is silent, or has stale metadata. An
             // address that had only the rest of a flush gets the next one too, or a silent one before it could take its time
             // in every round.

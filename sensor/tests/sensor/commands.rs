@@ -281,6 +281,24 @@ fn short_wakes_take_turns_if_one_leader_is_silent() {
 }
 
 #[test]
+fn short_wakes_take_turns_on_a_shared_connection() {
+    let settings = Settings { release: Release::V3_9, ..Settings::default() };
+    let ((cluster, partition), flash) = (cluster_for(settings, true), chip());
+    obey(&flash, &cluster, partition);
+    cluster.set_link(kafka_sim::Link::default().round_trip(Duration::from_secs(10)));
+    boot(&CONFIG, &flash).send(b"2").unwrap();
+    let wake = |seconds| {
+        let (mut sensor, timeout) = (boot(&CONFIG, &flash), Duration::from_secs(seconds));
+        _ = receive(&mut sensor, &mut Link::new(&cluster), partition, 64, timeout);
+        sensor.status().waiting
+    };
+    // The readings run out of time, so the commands go first in the next wake.
+    assert_eq!(wake(25), 1);
+    // These wakes suffice for the readings, but not after the commands.
+    assert_eq!([wake(45), wake(45)], [1, 0]);
+}
+
+#[test]
 fn damage_on_the_way_is_fetched_again() {
     let ((cluster, partition), flash) = (cluster_for(Settings::default(), true), chip());
     for index in 0..50 {
