@@ -99,7 +99,7 @@ impl Attempts {
         millis
     }
 
-    /// Returns `true` if the last attempt of this flush has met a refusal that needs a person.
+    /// Returns `true` if the last response of this flush was a refusal that needs a person.
     pub(crate) fn is_refused(&self) -> bool {
         self.reason == Pause::Refusal
     }
@@ -172,6 +172,8 @@ impl Attempts {
         }
         let (reason, doublings) = match failure {
             Failure::Refusal => (Pause::Refusal, MAX_DOUBLINGS),
+            // The refusal stays with its cause. Otherwise, two refused parties could keep a flush going in turns.
+            _ if keeps_cause && self.is_refused() => (Pause::Refusal, self.doublings),
             _ => (Pause::Backoff, self.doublings),
         };
         let backoff = BACKOFF_MS << doublings;

@@ -3,7 +3,7 @@
 use crate::rig::*;
 use kafka_codec::ApiKey;
 use kafka_sensor::sasl::Plain;
-use kafka_sensor::{Action, Cause, Commands, Doubt, ErrorCode, Modem};
+use kafka_sensor::{Action, Cause, Commands, Config, Doubt, ErrorCode, Modem};
 use kafka_sim::{Cluster, Effect, Fault, Service, Settings};
 use std::time::Duration;
 
@@ -207,4 +207,27 @@ fn the_backoff_of_the_commands_does_not_delay_a_reading() {
     let (_, result) = receive(&mut sensor, &mut Link::new(&cluster), partition, 64, MINUTE / 10);
     assert_eq!(result, Err(Cause::Broker(ErrorCode::KafkaStorageError)));
     assert_eq!(log(&cluster), ["1"]);
+}
+
+#[test]
+fn refusals_of_both_topics_end_the_wake_on_a_slow_link_with_dead_addresses() {
+    // The live address leads neither partition, so the way to a leader outlasts the backoff of the other party.
+    let config = Config::new("blackhole:1,blackhole:2,localhost:9094", TOPIC, b"boiler-7");
+    for seconds in [1, 9, 14] {
+        let (cluster, partition) = cluster_for(Settings::default(), false);
+        cluster.set_link(kafka_sim::Link::default().round_trip(Duration::from_secs(seconds)));
+        cluster.set_writable(TOPIC, false);
+        cluster.set_readable(COMMANDS, false);
+        let mut sensor = boot(&config, &chip());
+        sensor.send(b"1").unwrap();
+        // Each flush takes the readings further through the addresses, and leaves the commands where they are.
+        for timeout in [1, 40, 100].repeat(4).into_iter().map(Duration::from_secs) {
+            assert!(sensor.flush(&mut Link::new(&cluster), timeout).is_err());
+            let before = cluster.traffic().connections;
+            let (_, result) = receive(&mut sensor, &mut Link::new(&cluster), partition, 64, DAY);
+            assert_eq!(result, Err(Cause::Broker(ErrorCode::TopicAuthorizationFailed)));
+            let connections = cluster.traffic().connections - before;
+            assert!(connections <= 8, "{connections} connections at {seconds} s");
+        }
+    }
 }
