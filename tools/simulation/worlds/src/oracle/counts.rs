@@ -79,7 +79,12 @@ impl<'w> Counts<'w> {
     }
 
     /// Checks the counts against the logs, and against the counts before.
-    pub fn check(&mut self, ledger: &Ledger<'_>, status: Status, evidence: Evidence) -> Verdict {
+    pub fn check(
+        &mut self,
+        ledger: &mut Ledger<'_>,
+        status: Status,
+        evidence: Evidence,
+    ) -> Verdict {
         if self.last != Some(status) {
             trace!("status", "{status:?}");
         }
@@ -88,8 +93,7 @@ impl<'w> Counts<'w> {
         if let Some(last) = self.last.replace(status) {
             self.check_changes(ledger, &last, &status, evidence)?;
         }
-        let settled = (stored(&status) - status.waiting) as usize;
-        for entry in ledger.entries().iter().take(settled).skip(self.work.records) {
+        for entry in ledger.entries().iter().take(settled(&status)).skip(self.work.records) {
             self.work.add(entry.draft.value.len());
         }
         let mut later = ledger.entries().iter().skip(self.excused_at.unwrap_or(usize::MAX));
@@ -139,7 +143,7 @@ impl<'w> Counts<'w> {
 
     fn check_changes(
         &mut self,
-        ledger: &Ledger<'_>,
+        ledger: &mut Ledger<'_>,
         last: &Status,
         status: &Status,
         evidence: Evidence,
@@ -147,6 +151,11 @@ impl<'w> Counts<'w> {
         if status.dropped > last.dropped {
             self.check_full(ledger, last)?;
             self.excuse(ledger);
+            if status.uncertain > 0 {
+                // The sensor's counts lack the records whose `send` has failed without storing them.
+                let end = settled(status) + self.unconfirmed.len();
+                ledger.drop_in_doubt(settled(last)..end);
+            }
         }
         // These services have the APIs of a Kafka before 2.8, so the sensor does not trust the end of their log.
         let is_old =
@@ -205,6 +214,10 @@ impl<'w> Counts<'w> {
         let limit = self.world.topics[0].max_message_bytes;
         limit.is_some_and(|limit| draft.value.len() > limit)
     }
+}
+
+fn settled(status: &Status) -> usize {
+    (stored(status) - status.waiting) as usize
 }
 
 fn stored(status: &Status) -> u32 {

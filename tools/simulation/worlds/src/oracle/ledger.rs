@@ -9,6 +9,7 @@ use crate::trace::trace;
 use crate::world::World;
 use kafka_sim::Record;
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 /// A timestamp in 2100, which Kafka 4.4 refuses.
@@ -58,6 +59,10 @@ pub struct Entry {
     pub is_evicted: bool,
     /// `true` if a bit may have flipped in the stored record.
     pub is_damaged: bool,
+    /// `true` if a sensor has dropped the record while it counted a batch as uncertain.
+    is_dropped_in_doubt: bool,
+    /// `true` if the record has reached the log after a later one, once it was dropped.
+    is_late: bool,
     /// `true` if the client may know only the number of partitions that its store has from before a restart.
     may_go_ahead: bool,
     /// `true` if a power cut has taken the record from the client.
@@ -183,6 +188,8 @@ impl<'w> Ledger<'w> {
                 || topic.is_compacted && draft.route.key().is_none(),
             is_evicted: false,
             is_damaged: false,
+            is_dropped_in_doubt: false,
+            is_late: false,
             draft,
             taken_at: clock::now(),
             may_go_ahead,
@@ -200,6 +207,12 @@ impl<'w> Ledger<'w> {
             trace!("oracle", "#{} may be damaged", entry.draft.id);
             entry.is_damaged = true;
         }
+    }
+
+    /// Notes that a sensor has given up a batch in doubt, and dropped these entries.
+    pub fn drop_in_doubt(&mut self, indexes: Range<usize>) {
+        let entries = self.entries.iter_mut().take(indexes.end).skip(indexes.start);
+        entries.for_each(|entry| entry.is_dropped_in_doubt = true);
     }
 
     pub fn flips(&self) -> u64 {
@@ -257,9 +270,11 @@ impl<'w> Ledger<'w> {
         }
         self.work.add(value.len());
         let newest = self.newest.entry((topic, partition, route.clone())).or_default();
-        // docs/clients/delivery.md#a-batch-in-doubt: a sensor gives up a batch in doubt if one of its records is damaged, and counts it as
-        // uncertain. The old request can still arrive, after a truncation has made the broker forget the sensor's newer epoch.
-        let is_abandoned = entry.is_damaged && self.world.sensor.is_some();
+        // docs/clients/delivery.md#a-batch-in-doubt: a sensor gives up a batch in doubt if one of its records is damaged or dropped, and counts
+        // it as uncertain. The old request can still arrive, after a truncation has made the broker forget the sensor's newer epoch.
+        let is_abandoned =
+            entry.is_damaged && self.world.sensor.is_some() || entry.is_dropped_in_doubt;
+        entry.is_late = entry.is_dropped_in_doubt && *id < *newest;
         // A request from before a power cut can arrive late. A broker that has lost the producer's records can take a batch out of
         // turn, which the client then reports and sends again.
         let is_ordered = *route != Route::Any
@@ -360,10 +375,10 @@ impl<'w> Ledger<'w> {
         self.entries.iter().filter(|entry| entry.copies > 1).map(|entry| entry.draft.id).collect()
     }
 
-    /// Checks that the client counts each duplicate as uncertain.
+    /// Checks that the client counts each duplicate as uncertain, and each dropped record that has arrived late.
     pub fn check_duplicates(&self, uncertain: u64) -> Verdict {
         ensure!(
-            self.count(|entry| entry.copies > 1) <= uncertain,
+            self.count(|entry| entry.copies > 1 || entry.is_late) <= uncertain,
             "duplicates: more than are counted as uncertain",
             "{uncertain} for {:?}",
             self.duplicates()
