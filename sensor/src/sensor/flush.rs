@@ -38,7 +38,7 @@ pub(super) enum Phase {
     Asleep,
     Idle,
     Connected {
-        /// The party for which the connection was opened, if that began the flush.
+        /// The party that opened the connection, or `None` if this is not the first connection of the flush.
         first: Option<Party>,
         connection: Connection,
     },

@@ -23,6 +23,8 @@ pub struct Counts<'w> {
     /// The number of events after which the sensor may choose another partition.
     moves: usize,
     is_damaged: bool,
+    /// The number of entries when the count of uncertain records last rose. No later record can be among them.
+    uncertain_end: usize,
     last: Option<Status>,
     /// `true` if the power has failed during a wake since the last check, so that acknowledgements may not be saved.
     is_interrupted: bool,
@@ -40,6 +42,7 @@ impl<'w> Counts<'w> {
             excused_at,
             moves,
             is_damaged,
+            uncertain_end: 0,
             last,
             is_interrupted: false,
             work,
@@ -148,14 +151,15 @@ impl<'w> Counts<'w> {
         status: &Status,
         evidence: Evidence,
     ) -> Verdict {
+        if status.uncertain > last.uncertain {
+            self.uncertain_end = ledger.entries().len();
+        }
         if status.dropped > last.dropped {
             self.check_full(ledger, last)?;
             self.excuse(ledger);
-            if status.uncertain > 0 {
-                // The sensor's counts lack the records whose `send` has failed without storing them.
-                let end = settled(status) + self.unconfirmed.len();
-                ledger.drop_in_doubt(settled(last)..end);
-            }
+            // The sensor's counts lack the records whose `send` has failed without storing them.
+            let end = settled(status) + self.unconfirmed.len();
+            ledger.drop_in_doubt(settled(last)..end.min(self.uncertain_end));
         }
         // These services have the APIs of a Kafka before 2.8, so the sensor does not trust the end of their log.
         let is_old =
@@ -216,6 +220,7 @@ impl<'w> Counts<'w> {
     }
 }
 
+/// Returns the number of records that have stopped waiting.
 fn settled(status: &Status) -> usize {
     (stored(status) - status.waiting) as usize
 }

@@ -59,7 +59,7 @@ pub struct Entry {
     pub is_evicted: bool,
     /// `true` if a bit may have flipped in the stored record.
     pub is_damaged: bool,
-    /// `true` if a sensor has dropped the record while it counted a batch as uncertain.
+    /// `true` if a sensor has dropped the record, and may have counted it as uncertain.
     is_dropped_in_doubt: bool,
     /// `true` if the record has reached the log after a later one, once it was dropped.
     is_late: bool,
@@ -209,7 +209,7 @@ impl<'w> Ledger<'w> {
         }
     }
 
-    /// Notes that a sensor has given up a batch in doubt, and dropped these entries.
+    /// Notes that a sensor has dropped these entries, which may have been in a batch in doubt.
     pub fn drop_in_doubt(&mut self, indexes: Range<usize>) {
         let entries = self.entries.iter_mut().take(indexes.end).skip(indexes.start);
         entries.for_each(|entry| entry.is_dropped_in_doubt = true);
