@@ -56,6 +56,15 @@ impl<'b> Buffer<'b> {
         self.end = self.buffer.len().min(self.end.saturating_add(len));
     }
 
+    /// Adds as many of `bytes` as fit after those in use, and returns the rest.
+    pub(super) fn append<'a>(&mut self, bytes: &'a [u8]) -> &'a [u8] {
+        let room = self.buffer.get_mut(self.end..).unwrap_or_default();
+        let (head, rest) = bytes.split_at_checked(room.len()).unwrap_or((bytes, &[]));
+        crate::wire::copy_exact(room.get_mut(..head.len()).unwrap_or_default(), head);
+        self.end += head.len();
+        rest
+    }
+
     pub(super) fn take_front(&mut self, len: usize) -> &[u8] {
         let start = self.start;
         self.start = self.end.min(start.saturating_add(len));

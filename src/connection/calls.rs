@@ -3,7 +3,7 @@
 //! A call's request counts as given up from the start. So a call can end at any point, and the next reads what is left of its
 //! response. The session is closed while the request is written, so it stays closed unless all of that succeeds.
 
-// This file has what all calls share. `leader`, `offset`, `produce` and `fetch` have their requests, and read their fields.
+// This file has what all calls share. The modules have their requests, and read their fields.
 
 /// Pins a version for both the request and its response.
 macro_rules! pin {
@@ -25,11 +25,13 @@ mod fetch;
 mod leader;
 mod offset;
 mod produce;
+mod producer;
 
 pub(super) use fetch::Fetch;
 pub use leader::Leader;
 pub(super) use leader::LeaderSearch;
 pub(super) use offset::OffsetReply;
+pub(super) use producer::ClusterReply;
 
 use super::{BufferedSession, Encoded};
 use crate::error::{Error, ErrorKind, Result};
@@ -40,7 +42,7 @@ use crate::session::in_flight::Slot;
 use crate::stream::{Scan, Step};
 use core::mem;
 
-/// The state that one call leaves to the next.
+/// The state of the calls on a connection.
 pub(super) struct Calls {
     /// The position in the last call's response. It outlives the call, so that the next still finds the throttle time.
     scan: Scan,
@@ -48,26 +50,17 @@ pub(super) struct Calls {
     throttle: FieldId,
     /// The correlation id of that response, and the byte offset in its frame that `scan` has reached.
     place: (i32, u32),
-    // `find_leader` and `find_offset` can take two requests. If the first response is throttled, they fail before the second.
-    // These keep its result for the retry, which would otherwise never get further while a quota is exceeded.
-    /// The broker that the last Metadata response has named as the leader.
-    leader_id: i32,
-    /// The end of a partition, if the last call's request has asked for it.
-    end: Option<offset::End>,
+    /// A hash of the id of the cluster that the connection leads to, once `deliver` has asked for it.
+    cluster: Option<u32>,
 }
 
 impl Calls {
-    pub(super) const NONE: Self = Self {
-        scan: Scan::new(&[]),
-        throttle: FieldId::NONE,
-        place: (0, 0),
-        leader_id: 0,
-        end: None,
-    };
+    pub(super) const NONE: Self =
+        Self { scan: Scan::new(&[]), throttle: FieldId::NONE, place: (0, 0), cluster: None };
 
     /// Forgets what may be outdated on a new connection.
     pub(super) const fn restart(&mut self) {
-        self.end = None;
+        self.cluster = None;
     }
 }
 
@@ -112,6 +105,12 @@ impl<const N: usize> BufferedSession<'_, N> {
             return Ok(false);
         }
         self.check_quota().map(|()| true)
+    }
+
+    /// Lets the call's next request follow a throttled response at once. Kafka holds it back for at most a second, while a call
+    /// that failed here would never get further as long as a quota is exceeded.
+    pub(super) const fn continue_call(&mut self) {
+        self.is_throttle_reported = true;
     }
 
     fn check_quota(&mut self) -> Result<()> {
@@ -159,7 +158,6 @@ impl<const N: usize> BufferedSession<'_, N> {
         self.calls.scan = Scan::new(response.steps);
         self.calls.throttle = response.throttle;
         self.calls.place = (correlation_id, HEADER_LEN);
-        self.calls.end = None;
         Ok(correlation_id)
     }
 
@@ -181,6 +179,12 @@ impl<const N: usize> BufferedSession<'_, N> {
             None if self.calls.scan.is_done() => Next::End,
             None => Next::Waiting,
         })
+    }
+
+    /// Removes the bytes of the last field that have arrived, and returns them.
+    fn take_payload(&mut self) -> &[u8] {
+        let len = self.scan_body(|scan, input| scan.take(input, usize::MAX).len());
+        self.arrived.last_taken(len)
     }
 
     /// Passes the scan and the bytes of the body that have arrived to `read`, and removes those that it has used.

@@ -4,8 +4,8 @@
 //! To set timeouts or to close the socket, use the transport itself. For the sockets of the standard library, and TLS streams
 //! over them, there is `StdStream`.
 //!
-//! The calls `find_leader`, `produce`, `produce_large`, `find_offset`, `fetch` and `download` each do a whole job for one
-//! partition. The other methods send any request, and the rest of this page is about those.
+//! The calls `find_leader`, `produce`, `deliver`, `produce_large`, `find_offset`, `fetch` and `download` each do a whole job for
+//! one partition. The other methods send any request, and the rest of this page is about those.
 //!
 //! # When something goes wrong
 //! After any error of the transport, connect again. After other errors, `is_open` tells if the connection can still be used.
@@ -111,7 +111,10 @@ pub use upload::asynchronous::AsyncUpload;
 #[cfg(feature = "embedded-io")]
 pub use upload::blocking::Upload;
 
-use crate::error::{BatchFault, ErrorKind, Remedy, SessionFault};
+use crate::api::fetch::{FetchResponse, PartitionData};
+use crate::api::produce::PartitionProduceResponse;
+use crate::error::{BatchFault, ErrorCode, ErrorKind, Remedy, SessionFault};
+use crate::schema::FieldId;
 use core::fmt;
 
 /// An error on a connection. `{:?}` prints the same sentence as `{}`.
@@ -135,7 +138,9 @@ impl<E> Error<E> {
     ///
     /// | Error | Remedy |
     /// |---|---|
-    /// | An error code of the broker | [That of the code](crate::ErrorCode::remedy) |
+    /// | REQUEST_TIMED_OUT | [`Locate`](Remedy::Locate), since a leader that has been replaced responds with it for ever |
+    /// | POLICY_VIOLATION for Produce or Fetch | [`Wait`](Remedy::Wait), since Azure Event Hubs throttles with it |
+    /// | Any other error code of the broker | [That of the code](crate::ErrorCode::remedy) |
     /// | A quota is exceeded | [`Wait`](Remedy::Wait), for at least [`throttle_time_ms`](Self::throttle_time_ms) |
     /// | A response lists more aborted transactions than fit | [`Repeat`](Remedy::Repeat) |
     /// | The connection has failed or timed out, or bytes are damaged | [`Locate`](Remedy::Locate): connect again, and find the leader |
@@ -145,8 +150,17 @@ impl<E> Error<E> {
     #[must_use]
     pub const fn remedy(&self) -> Remedy {
         use {BatchFault as B, ErrorKind as K, SessionFault as S};
+        const RECORDS: &[FieldId] = &[
+            PartitionProduceResponse::error_code.id(),
+            FetchResponse::error_code.id(),
+            PartitionData::error_code.id(),
+        ];
         let Self::Kafka(error) = self else { return Remedy::Locate };
         match error.kind {
+            K::Session(S::Refused(ErrorCode::RequestTimedOut)) => Remedy::Locate,
+            K::Session(S::Refused(ErrorCode::PolicyViolation)) if error.field.is_among(RECORDS) => {
+                Remedy::Wait
+            }
             K::Session(S::Refused(code)) => code.remedy(),
             K::Throttled { .. } => Remedy::Wait,
             K::Batch(B::Transactions) => Remedy::Repeat,
@@ -164,6 +178,7 @@ impl<E> Error<E> {
             | K::FieldType
             | K::Structure
             | K::Batch(B::Delta | B::Codec | B::Compressed | B::Control)
+            | K::Batch(B::Undelivered | B::Timestamp)
             | K::Session(
                 S::Authentication | S::NoVersion(_) | S::UnidentifiedTopic | S::NoApiKey,
             ) => Remedy::GiveUp,

@@ -9,6 +9,8 @@
 ))]
 
 mod broker;
+mod damage;
+mod delivering;
 mod download;
 mod endings;
 mod fetch;
@@ -16,13 +18,16 @@ mod interruptions;
 mod leaders;
 mod quotas;
 mod resources;
+mod responses;
 mod writing;
 
 use broker::Broker;
 use embassy_futures::block_on;
 use embedded_io::ErrorKind as Io;
 use kafka_codec::api::constants::ListOffsetsTimestamp;
-use kafka_codec::record::{Page, PartitionReader, Record, StreamedRecord, ValueSum};
+use kafka_codec::record::{
+    Page, PartitionReader, PartitionWriter, Record, StreamedRecord, ValueSum,
+};
 use kafka_codec::{ApiKey, BatchFault, ErrorCode, ErrorKind, Remedy, SessionFault};
 use std::task::{Context, Poll, Waker};
 
@@ -31,6 +36,10 @@ type Kafka = kafka_codec::AsyncConnection<'static, Broker>;
 
 fn record(value: &[u8]) -> Record<'_> {
     Record { value: Some(value), ..Record::default() }
+}
+
+fn reading(value: &[u8]) -> Record<'_> {
+    Record { timestamp: 1_800_000_000_000, ..record(value) }
 }
 
 fn sum(value: &[u8]) -> ValueSum {
@@ -101,6 +110,7 @@ async fn produce_large(kafka: &mut Kafka, value: &[u8]) -> Result<i64, Error> {
 enum Call {
     FindLeader,
     Produce,
+    Deliver,
     ProduceLarge,
     FindOffset,
     Fetch,
@@ -108,9 +118,10 @@ enum Call {
 }
 
 impl Call {
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 7] = [
         Self::FindLeader,
         Self::Produce,
+        Self::Deliver,
         Self::ProduceLarge,
         Self::FindOffset,
         Self::Fetch,
@@ -126,6 +137,12 @@ impl Call {
                 let offset = kafka.produce("t", 0, [record(b"new")]).await?;
                 assert_eq!(offset, kafka.io_mut().log.end - 1);
             }
+            Self::Deliver => {
+                let buffer = &mut [0; 400];
+                let writer = &mut PartitionWriter::new("t", 0, buffer);
+                writer.push(reading(&[7; 300])).unwrap();
+                assert_eq!(kafka.deliver(writer).await?, kafka.io_mut().log.end - 1);
+            }
             Self::ProduceLarge => {
                 assert_eq!(produce_large(kafka, &[7; 120]).await?, kafka.io_mut().log.end - 1);
             }
@@ -134,7 +151,7 @@ impl Call {
                 assert_eq!(offset, kafka.io_mut().log.end);
             }
             Self::Fetch => {
-                assert!(fetch(kafka, reader, got).await?);
+                while !fetch(kafka, reader, got).await? {}
                 assert_eq!(*got, kafka.io_mut().log.expected);
             }
             Self::Download => assert_eq!(download(kafka, reader).await?.unwrap(), b"c"),
@@ -163,6 +180,20 @@ fn each_call_reports_the_error_code_with_its_remedy_and_stays_open() {
             kafka.io_mut().code = ErrorCode::None;
             block_on(call.make(kafka)).unwrap();
         }
+    }
+}
+
+#[test]
+fn a_timeout_and_a_policy_have_the_remedies_of_a_replaced_leader_and_a_quota() {
+    for call in Call::ALL {
+        let remedy = |code| {
+            let kafka = &mut Broker { code, ..Broker::sample() }.connect(32);
+            block_on(call.make(kafka)).unwrap_err().remedy()
+        };
+        assert_eq!(remedy(ErrorCode::RequestTimedOut), Remedy::Locate);
+        let has_records = !matches!(call, Call::FindLeader | Call::FindOffset);
+        let expected = if has_records { Remedy::Wait } else { Remedy::GiveUp };
+        assert_eq!(remedy(ErrorCode::PolicyViolation), expected, "{call:?}");
     }
 }
 

@@ -12,12 +12,18 @@ use crate::stream::{Chunk, Scan};
 // Event Hubs has no later version.
 pin!(FETCH, RESPONSE: 6 of FetchRequest);
 
+/// The most responses in a row that may leave the reader where it is, although the partition has more records.
+const MAX_TRIES: u8 = 10;
+
 /// A Fetch request for one partition, and the position in its response.
 pub(in crate::connection) struct Fetch<'t> {
     pub(in crate::connection) topic: &'t str,
     pub(in crate::connection) partition: i32,
     pub(in crate::connection) max_wait_ms: i32,
-    max_bytes: i32,
+    /// The offset in the last request.
+    offset: i64,
+    /// The number of responses that have left the reader at that offset.
+    tries: u8,
     stage: Stage,
     /// The committed end of the partition, once the response has told it.
     end: Option<i64>,
@@ -33,12 +39,13 @@ enum Stage {
 }
 
 impl<'t> Fetch<'t> {
-    pub(in crate::connection) const fn new(topic: &'t str, partition: i32, max_bytes: i32) -> Self {
+    pub(in crate::connection) const fn new(topic: &'t str, partition: i32) -> Self {
         Self {
             topic,
             partition,
             max_wait_ms: 500,
-            max_bytes,
+            offset: 0,
+            tries: 0,
             stage: Stage::Unsent,
             end: None,
             has_records: false,
@@ -58,9 +65,11 @@ impl<'t> Fetch<'t> {
     pub(in crate::connection) fn submit<const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,
+        feed: &mut impl Feed,
         fetch_offset: i64,
     ) -> Result<()> {
-        let Self { topic, partition, max_wait_ms, max_bytes, .. } = *self;
+        let Self { topic, partition, max_wait_ms, .. } = *self;
+        let max_bytes = feed.begin(kafka.arrived.capacity()) as i32;
         let partitions =
             [compose!(FetchPartition { partition, fetch_offset, partition_max_bytes: max_bytes })];
         let request = compose!(FetchRequest {
@@ -72,7 +81,33 @@ impl<'t> Fetch<'t> {
         });
         kafka.submit_call(FETCH, request, RESPONSE)?;
         self.stage = Stage::Fields;
+        self.offset = fetch_offset;
+        self.has_records = false;
         Ok(())
+    }
+
+    /// Returns `true` if the request has to be sent again, since the response that has ended leaves the reader at `offset`, before
+    /// the end of the partition.
+    ///
+    /// # Errors
+    /// [`ErrorCode::OffsetNotAvailable`] if that keeps happening.
+    pub(in crate::connection) fn repeats(&mut self, offset: i64) -> Result<bool> {
+        if offset != self.offset || self.ends_before(offset) {
+            return Ok(false);
+        }
+        self.withdraw();
+        self.tries += 1;
+        if self.tries == MAX_TRIES {
+            self.tries = 0;
+            return Err(ErrorCode::OffsetNotAvailable.into());
+        }
+        Ok(true)
+    }
+
+    /// Forgets a response that was of no use.
+    const fn withdraw(&mut self) {
+        self.stage = Stage::Unsent;
+        self.end = None;
     }
 
     /// Reads until `feed` has an item. The result is `false` at the end of the response.
@@ -89,8 +124,8 @@ impl<'t> Fetch<'t> {
         if matches!(progress, Progress::Done(false)) && !self.has_records {
             // Above a quota, Kafka responds without the partition, and other brokers may respond without its records.
             if let Err(throttled) = kafka.check_quota() {
-                self.stage = Stage::Unsent;
-                self.end = None;
+                self.withdraw();
+                feed.note_throttle();
                 return Err(throttled);
             }
             self.end.ok_or(ErrorCode::UnknownTopicOrPartition)?;

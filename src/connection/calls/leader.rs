@@ -1,4 +1,4 @@
-//! The request of `find_leader`, and the search in its response.
+//! The Metadata requests of the calls, and the search for a leader in the response.
 
 use super::Next;
 use crate::api::metadata::*;
@@ -27,14 +27,20 @@ pub struct Leader {
     /// The number of the topic's partitions, which is at least 1. Java's producer sends a key to the partition
     /// [`hash_key(key)`](crate::record::hash_key)` % partitions`.
     pub partitions: i32,
+    /// The partition that was asked for, or that a key has chosen.
+    pub partition: i32,
 }
 
 /// Finds a leader in a Metadata response, which lists the brokers before the partitions.
 ///
-/// It keeps only one broker: the leader that the previous response has named, or else the first. If that is not the leader, the
+/// It keeps only one broker: the leader that the call's first response has named, or else the first. If that is not the leader, the
 /// call needs another response.
 pub(in crate::connection) struct LeaderSearch {
     partition: i32,
+    /// The hash of a key, which chooses the partition if the topic lacks that one.
+    key_hash: Option<i32>,
+    /// The leader that the call's first response has named.
+    named: Option<i32>,
     /// The id of the partition's leader, once the response has named it.
     leader_id: Option<i32>,
     /// The id of the broker that is kept. The next three fields are that broker's.
@@ -50,9 +56,11 @@ pub(in crate::connection) struct LeaderSearch {
 }
 
 impl LeaderSearch {
-    pub(in crate::connection) const fn new(partition: i32) -> Self {
+    pub(in crate::connection) const fn new(partition: i32, key_hash: Option<i32>) -> Self {
         Self {
             partition,
+            key_hash,
+            named: None,
             leader_id: None,
             node_id: None,
             host: Vec::new(),
@@ -64,7 +72,8 @@ impl LeaderSearch {
         }
     }
 
-    /// Reads the response. The result is `true` if the broker that has been kept is the leader.
+    /// Reads the response. The result is `true` if the broker that has been kept is the leader, and `false` if the search
+    /// is ready for a second response.
     // Inlined into a program, this would take more flash, since its variables would be far from the stack pointer.
     #[inline(never)]
     pub(in crate::connection) fn step<const N: usize>(
@@ -74,35 +83,30 @@ impl LeaderSearch {
         loop {
             if self.is_in_host {
                 // `finish` reports a host that is too long, since it matters only for the leader.
-                kafka.scan_body(|scan, input| {
-                    _ = self.host.extend_from_slice(scan.take(input, usize::MAX));
-                });
+                _ = self.host.extend_from_slice(kafka.take_payload());
             }
             match kafka.next_field()? {
-                Next::Field(field) => {
-                    self.read(field, kafka.calls.scan.value() as i32, kafka.calls.leader_id)?;
-                }
+                Next::Field(field) => self.read(field, kafka.calls.scan.value() as i32)?,
                 Next::Waiting => return Ok(Progress::Waiting),
                 Next::End => break,
             }
         }
-        match self.leader_id {
-            None => Err(ErrorCode::UnknownTopicOrPartition.into()),
-            Some(..0) => Err(ErrorCode::LeaderNotAvailable.into()),
-            Some(leader_id) => {
-                kafka.calls.leader_id = leader_id;
-                Ok(Progress::Done(self.node_id == self.leader_id))
-            }
-        }
+        let leader_id = match self.leader_id.take() {
+            None => return Err(ErrorCode::UnknownTopicOrPartition.into()),
+            Some(..0) => return Err(ErrorCode::LeaderNotAvailable.into()),
+            // Where any broker serves any partition, each response can name another leader. So the first one counts.
+            Some(leader_id) => *self.named.get_or_insert(leader_id),
+        };
+        Ok(Progress::Done(self.node_id == Some(leader_id)))
     }
 
-    fn read(&mut self, field: FieldId, value: i32, expected_id: i32) -> Result<()> {
+    fn read(&mut self, field: FieldId, value: i32) -> Result<()> {
         self.is_in_host = self.keeps && field == MetadataResponseBroker::host;
         if self.is_in_host {
             self.host.clear();
             self.host_len = value as u32;
         } else if field == MetadataResponseBroker::node_id {
-            self.keeps = self.node_id.is_none() || value == expected_id;
+            self.keeps = self.node_id.is_none() || self.named == Some(value);
             if self.keeps {
                 self.node_id = Some(value);
             }
@@ -112,6 +116,11 @@ impl LeaderSearch {
             ErrorCode::check(value as i16)?;
         } else if field == MetadataResponseTopic::partitions {
             self.partitions = value.max(1);
+            if let Some(hash) = self.key_hash.take()
+                && !(0..value).contains(&self.partition)
+            {
+                self.partition = (hash as u32 % self.partitions.max(1) as u32) as i32;
+            }
         } else if field == MetadataResponsePartition::partition_index {
             self.keeps = value == self.partition;
         } else if field == MetadataResponsePartition::leader_id && self.keeps {
@@ -122,7 +131,7 @@ impl LeaderSearch {
 
     /// Returns the broker that has been kept.
     pub(in crate::connection) fn finish(self) -> Result<Leader> {
-        let Self { node_id, host, host_len, port, partitions, .. } = self;
+        let Self { node_id, host, host_len, port, partitions, partition, .. } = self;
         let fault = |kind| Error { kind, offset: 0, field: MetadataResponseBroker::host.id() };
         if host_len as usize > MAX_HOST_LEN {
             let bound = MAX_HOST_LEN as u32;
@@ -132,11 +141,21 @@ impl LeaderSearch {
             return Err(ErrorCode::LeaderNotAvailable.into());
         };
         let host = String::from_utf8(host).map_err(|_| fault(ErrorKind::InvalidUtf8))?;
-        Ok(Leader { node_id, host, port, partitions })
+        Ok(Leader { node_id, host, port, partitions, partition })
     }
 }
 
 impl<const N: usize> BufferedSession<'_, N> {
+    /// Adds a Metadata request without topics, whose response has the cluster's id.
+    pub(in crate::connection) fn submit_cluster_metadata(&mut self) -> Result<()> {
+        let topics: [MetadataRequestTopic<'_>; 0] = [];
+        let request = compose!(MetadataRequest {
+            topics: Nullable(Some(topics)),
+            allow_auto_topic_creation: false
+        });
+        self.submit_call(METADATA, request, RESPONSE)
+    }
+
     #[inline(never)]
     pub(in crate::connection) fn submit_metadata(&mut self, topic: &str) -> Result<()> {
         let topics = Nullable(Some([compose!(MetadataRequestTopic { name: Some(topic) })]));

@@ -5,8 +5,7 @@ use crate::api::constants::{IsolationLevel, ReplicaId};
 use crate::api::list_offsets::*;
 use crate::compose;
 use crate::connection::{BufferedSession, Progress};
-use crate::error::{ErrorCode, Result};
-use crate::record::hash_key;
+use crate::error::{Error, ErrorCode, Result};
 use crate::schema::{Field, FieldId};
 
 // This is the first version with an isolation level.
@@ -47,19 +46,12 @@ impl OffsetReply {
                 (Next::End, _) => break,
             }
         }
-        ErrorCode::check(self.code)?;
+        // The remedy of this code depends on its field. Other errors lack one, so that they equal `code.into()`.
+        let is_policy = self.code == ErrorCode::PolicyViolation.code();
+        let field = if is_policy { self.code_field } else { FieldId::NONE };
+        ErrorCode::check(self.code).map_err(|code| Error { field, ..code.into() })?;
         Ok(Progress::Done(self.offset))
     }
-}
-
-/// The committed end of a partition.
-// It is packed for the same reason as a `Scan`.
-#[derive(Clone, Copy)]
-#[repr(Rust, packed(4))]
-pub(super) struct End {
-    /// The hash of the topic's name, and the partition.
-    partition: (i32, i32),
-    offset: i64,
 }
 
 impl<const N: usize> BufferedSession<'_, N> {
@@ -76,16 +68,5 @@ impl<const N: usize> BufferedSession<'_, N> {
             topics: [compose!(ListOffsetsTopic { name: topic, partitions })],
         });
         self.submit_call(LIST_OFFSETS, request, RESPONSE)
-    }
-
-    /// Keeps the end of a partition until the next call's request.
-    pub(in crate::connection) fn keep_end(&mut self, topic: &str, partition: i32, offset: i64) {
-        self.calls.end = Some(End { partition: (hash_key(topic.as_bytes()), partition), offset });
-    }
-
-    /// Returns the end that has been kept, if it is that of this partition.
-    pub(in crate::connection) fn kept_end(&self, topic: &str, partition: i32) -> Option<i64> {
-        let end = self.calls.end?;
-        (end.partition == (hash_key(topic.as_bytes()), partition)).then_some(end.offset)
     }
 }

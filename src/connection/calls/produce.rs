@@ -1,4 +1,4 @@
-//! The requests of `produce` and `produce_large`.
+//! The requests of `produce`, `produce_large` and `deliver`.
 
 use super::OffsetReply;
 use crate::api::constants::Acks;
@@ -7,10 +7,10 @@ use crate::compose;
 use crate::connection::BufferedSession;
 use crate::error::Result;
 use crate::message::{Message, Records};
-use crate::pinned::{Nullable, Source, in_place};
-use crate::record::{BatchOptions, Record, ValueSum, encode_batch, large_batch};
+use crate::pinned::{Nullable, Pinned, Source, gap, in_place};
+use crate::record::{BatchOptions, PartitionWriter, Record, ValueSum, encode_batch, large_batch};
 use crate::session::in_flight::Slot;
-use crate::wire::{Place, VersionSet};
+use crate::wire::{Place, VersionSet, WithGaps};
 
 // Redpanda and Event Hubs have no later version.
 pin!(PRODUCE, RESPONSE: 7 of ProduceRequest);
@@ -49,14 +49,33 @@ impl<const N: usize> BufferedSession<'_, N> {
         record: Record<'_>,
         value: ValueSum,
     ) -> Result<usize> {
+        self.submit_with_gap(topic, partition, large_batch(BatchOptions::default(), record, value))
+    }
+
+    /// Adds a Produce request with the batch of `writer`, as far as that fits in the outgoing buffer. Returns the rest.
+    pub(in crate::connection) fn submit_batch<'w>(
+        &mut self,
+        writer: &'w mut PartitionWriter<'_>,
+    ) -> Result<&'w [u8]> {
+        // The batch is the end of the request.
+        self.submit_with_gap(writer.topic, writer.partition, gap(writer.batch_len()))?;
+        Ok(self.unsent.append(writer.seal()))
+    }
+
+    /// Adds a Produce request whose batch has a gap. Returns the number of unsent bytes that precede the gap.
+    fn submit_with_gap<'a>(
+        &mut self,
+        topic: &'a str,
+        partition: i32,
+        batch: impl Source<Records<'a>, WithGaps<Pinned<ProduceRequest<'static>, 7>>>,
+    ) -> Result<usize> {
         let (message, mut places) = (const { &ProduceRequest::SCHEMA }, [Place::default()]);
         let header = self.header(message, PRODUCE.version())?;
-        let batch = large_batch(BatchOptions::default(), record, value);
         let (request, space) = (request(topic, partition, batch), self.unsent.whole());
         let (written, _) = PRODUCE.write_request_with_gaps(&header, request, space, &mut places)?;
         self.add_call(Slot::of(message, &header), written.len, RESPONSE)?;
-        let [gap] = places;
-        Ok(gap.at)
+        let [place] = places;
+        Ok(place.at)
     }
 }
 

@@ -2,11 +2,11 @@
 
 use super::{Result, fetching, producing};
 use crate::api::constants::ListOffsetsTimestamp;
-use crate::connection::calls::{Fetch, Leader, LeaderSearch, OffsetReply};
-use crate::error::ErrorCode;
-use crate::record::{PageFeed, PartitionReader, Record, RecordFeed, ValueSum};
+use crate::connection::calls::{ClusterReply, Fetch, Leader, LeaderSearch, OffsetReply};
+use crate::error::{ErrorCode, ErrorKind, Remedy, SessionFault};
+use crate::record::{PageFeed, PartitionReader, PartitionWriter, Record, RecordFeed, ValueSum};
 #[cfg(doc)]
-use crate::{ErrorKind, record::Page, record::StreamedRecord, session::io::Error};
+use crate::{record::Page, record::StreamedRecord, session::io::Error};
 
 /// Defines the calls of a type of connection. `[async]` and `[.await]` are empty for the type that blocks.
 macro_rules! calls {
@@ -16,7 +16,7 @@ macro_rules! calls {
     ) => {
         /// # Calls for one partition
         /// These work on Kafka 2.1 and newer, and read responses of any size through a buffer of any size. All but `find_leader`
-        /// need a connection to the partition's leader. After an error, wait for at least [`Error::throttle_time_ms`], and do
+        /// and `find_leader_for` need a connection to the partition's leader. After an error, wait for at least [`Error::throttle_time_ms`], and do
         /// what [`Error::remedy`] says.
         ///
         /// Each call first gives up all earlier requests, and waits for their responses. So on an [open](Self::is_open)
@@ -24,7 +24,8 @@ macro_rules! calls {
         /// is cancelled.
         ///
         /// After a response with a throttle time, the broker ignores the connection for that time. The next call therefore
-        /// sends nothing, and fails once with [`ErrorKind::Throttled`].
+        /// sends nothing, and fails once with [`ErrorKind::Throttled`]. Only within `find_leader`, `find_offset` and `deliver`, a further
+        /// request follows at once, since Kafka holds it back for at most a second.
         impl<'b, T: $io::Read + $io::Write, const N: usize> super::$connection<'b, T, N> {
             /// Returns the leader of a partition. Any broker can tell it.
             ///
@@ -36,13 +37,33 @@ macro_rules! calls {
             /// - [`ErrorCode::LeaderNotAvailable`] during an election.
             #[doc(alias = "Metadata")]
             pub $($async)? fn find_leader(&mut self, topic: &str, partition: i32) -> Result<Leader, T::Error> {
-                for _ in 0..2 {
+                self.search_leader(topic, LeaderSearch::new(partition, None))$($await)*
+            }
+
+            /// Returns the leader of the partition of `writer`, as [`find_leader`](Self::find_leader) does. No other partition needs
+            /// a leader.
+            ///
+            /// A writer [for a key](PartitionWriter::for_key) first moves to the partition that the key has now. A batch that has
+            /// been sent stays in its partition while that exists.
+            ///
+            /// # Errors
+            /// Those of `find_leader`.
+            pub $($async)? fn find_leader_for(&mut self, writer: &mut PartitionWriter<'_>) -> Result<Leader, T::Error> {
+                let search = LeaderSearch::new(writer.kept_partition(), writer.key_hash);
+                let leader = self.search_leader(writer.topic, search)$($await)*?;
+                writer.partition = leader.partition;
+                Ok(leader)
+            }
+
+            $($async)? fn search_leader(&mut self, topic: &str, mut search: LeaderSearch) -> Result<Leader, T::Error> {
+                for is_first in [true, false] {
                     self.settle()$($await)*?;
                     self.session.submit_metadata(topic)?;
                     self.finish_write()$($await)*?;
-                    let mut search = LeaderSearch::new(partition);
                     if self.until(|session| search.step(session))$($await)*? {
                         return Ok(search.finish()?);
+                    } else if is_first {
+                        self.session.continue_call();
                     }
                 }
                 Err(ErrorCode::LeaderNotAvailable.into())
@@ -69,7 +90,7 @@ macro_rules! calls {
             /// - [`ErrorKind::BufferTooSmall`] if the request does not fit in the outgoing buffer, and
             ///   [`ErrorKind::Throttled`]. Nothing has been sent then.
             /// - The broker's error code, and the errors of the transport. After these or a cancellation, the records may still
-            ///   be stored, so **a retry can write them twice.**
+            ///   be stored, so **a retry can write them twice.** [`deliver`](Self::deliver) prevents that.
             pub $($async)? fn produce<'r>(
                 &mut self,
                 topic: &str,
@@ -81,6 +102,74 @@ macro_rules! calls {
                     return Ok(-1);
                 }
                 self.exchange_offset(OffsetReply::PRODUCE)$($await)*
+            }
+
+            /// Writes the records of `writer` as one batch, and empties it once all in-sync replicas have them. Returns the offset of
+            /// the first, or -1 if there is no record or the broker does not tell the offset.
+            ///
+            /// After an error or a cancellation, the writer keeps the records. Call this again, on any connection to the leader. The
+            /// broker stores them only once, except in [a few cases](PartitionWriter#duplicates).
+            ///
+            /// The first call on a connection asks for the cluster's id, and the first for a writer takes a producer id. Each of these
+            /// takes a round trip. The broker waits up to 10 seconds for the replicas, so a timeout has to be longer. The outgoing
+            /// buffer needs no room for the batch.
+            ///
+            /// # Errors
+            /// - [`ErrorKind::Throttled`], the broker's error code, and the errors of the transport.
+            /// - A code with the remedy [`Settle`](Remedy::Settle), once, if the writer's producer id no longer holds: the broker has
+            ///   lost it, or the batch has been sent to another cluster or to a partition that is gone. The next call takes a new id,
+            ///   so it stores the records again if an earlier attempt has stored them.
+            /// - [`ErrorCode::UnknownTopicOrPartition`] if a writer for a key has not been passed to
+            ///   [`find_leader_for`](Self::find_leader_for).
+            #[doc(alias("idempotent", "enable.idempotence"))]
+            pub $($async)? fn deliver(&mut self, writer: &mut PartitionWriter<'_>) -> Result<i64, T::Error> {
+                if writer.is_empty() {
+                    return Ok(-1);
+                } else if writer.partition < 0 {
+                    return Err(ErrorCode::UnknownTopicOrPartition.into());
+                }
+                // Each round sends one request.
+                loop {
+                    self.settle()$($await)*?;
+                    let Some(cluster) = self.session.cluster() else {
+                        self.session.submit_cluster_metadata()?;
+                        self.finish_write()$($await)*?;
+                        let mut reply = ClusterReply::NEW;
+                        self.until(|session| reply.step(session))$($await)*?;
+                        self.session.continue_call();
+                        continue;
+                    };
+                    writer.enter(cluster)?;
+                    if writer.has_producer() {
+                        break;
+                    }
+                    self.session.submit_init_producer_id()?;
+                    let id @ 0.. = self.exchange_offset(OffsetReply::PRODUCER_ID)$($await)*? else {
+                        return Err(ErrorCode::UnknownProducerId.into());
+                    };
+                    writer.set_producer(id, self.session.producer_epoch());
+                    self.session.continue_call();
+                }
+                let rest = self.session.submit_batch(writer)?;
+                for bytes in [self.session.unsent.take_front(usize::MAX), rest] {
+                    super::$connection::write_all(&mut self.io, bytes)$($await)*?;
+                }
+                let result = self.exchange_offset(OffsetReply::PRODUCE)$($await)*;
+                let offset = match &result {
+                    Ok(offset) => *offset,
+                    Err(super::Error::Kafka(error)) => match error.kind {
+                        // The broker has the batch, but no longer knows its offset.
+                        ErrorKind::Session(SessionFault::Refused(ErrorCode::DuplicateSequenceNumber)) => -1,
+                        ErrorKind::Session(SessionFault::Refused(code)) if code.remedy() == Remedy::Settle => {
+                            writer.forget_producer();
+                            return result;
+                        }
+                        _ => return result,
+                    },
+                    Err(super::Error::Io(_)) => return result,
+                };
+                writer.confirm();
+                Ok(offset)
             }
 
             /// Begins to write one record whose value can be larger than memory.
@@ -116,7 +205,7 @@ macro_rules! calls {
             #[doc(alias("ListOffsets", "offsets_for_times"))]
             pub $($async)? fn find_offset(&mut self, topic: &str, partition: i32, timestamp: i64) -> Result<i64, T::Error> {
                 // The end comes first. Otherwise, it could be after a record that is appended between the two requests.
-                let mut end = self.session.kept_end(topic, partition);
+                let mut end = None;
                 loop {
                     let needs_end = timestamp >= 0 && end.is_none();
                     let asked = if needs_end { ListOffsetsTimestamp::LATEST } else { timestamp };
@@ -124,15 +213,19 @@ macro_rules! calls {
                     self.session.submit_list_offsets(topic, partition, asked)?;
                     let offset = self.exchange_offset(OffsetReply::LIST_OFFSETS)$($await)*?;
                     if !needs_end {
-                        let offset = Some(offset).filter(|offset| *offset >= 0).or(end.filter(|_| timestamp >= 0));
+                        let offset = Some(offset).filter(|offset| *offset >= 0).or(end);
                         return Ok(offset.ok_or(ErrorCode::OffsetNotAvailable)?);
                     }
-                    self.session.keep_end(topic, partition, offset);
+                    self.session.continue_call();
                     end = Some(offset);
                 }
             }
 
-            /// Returns the next committed records of a partition: about 16 KB, or one batch if that is larger.
+            /// Returns the next committed records of a partition.
+            ///
+            /// It asks for as many bytes as the incoming buffer has, but at least 16 KB and at most 1 MB. It asks for less after a
+            /// response that a quota has emptied, or that had more aborted transactions than fit. The broker sends the first batch even
+            /// if that is larger.
             ///
             /// A record that does not fit in `buffer` is returned as [`StreamedRecord::TooLarge`], and skipped. Keep `reader` for
             /// the next call, also after an error.
@@ -159,7 +252,7 @@ macro_rules! calls {
                 reader: &'r mut PartitionReader,
                 buffer: &'r mut [u8],
             ) -> fetching::$fetching<'c, 'b, 'r, T, N> {
-                let fetch = Fetch::new(topic, partition, 16_384);
+                let fetch = Fetch::new(topic, partition);
                 fetching::$fetching { kafka: self, fetch, feed: RecordFeed::new(reader, buffer) }
             }
 
@@ -177,8 +270,7 @@ macro_rules! calls {
                 reader: &'r mut PartitionReader,
                 page: &'r mut [u8],
             ) -> fetching::$download<'c, 'b, 'r, T, N> {
-                // A broker sends the first batch even if it is above the limit.
-                let fetch = Fetch::new(topic, partition, 1);
+                let fetch = Fetch::new(topic, partition);
                 fetching::$download { kafka: self, fetch, feed: PageFeed::new(reader, page) }
             }
 

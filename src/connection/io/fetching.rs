@@ -14,9 +14,10 @@ macro_rules! cursors {
             /// The reader moves past a record only at the following [`next`](Self::next) or at [`finish`](Self::finish). So if
             /// handling a record fails or is cancelled, the next fetch begins with that record.
             ///
-            /// A batch that fits in the connection's incoming buffer is verified first, so a damaged one returns no record.
-            /// **The checksum of a larger batch is compared only after its records.** If it does not match, `next` fails, and the
-            /// reader moves back before that batch.
+            /// No record is returned before a checksum has vouched for its bytes. So a batch that is larger than the connection's
+            /// incoming buffer is fetched once to verify it, and once more for each 32 times that buffer. A larger buffer avoids
+            /// that, and so does [`without_crc_checks`](crate::record::PartitionReader::without_crc_checks). If a batch is damaged,
+            /// `next` fails, and the reader stays after the last record that was verified.
             $fetching of $connection over $io, $async, $await, RecordFeed => StreamedRecord
         }
         cursor! {
@@ -82,6 +83,10 @@ macro_rules! cursor {
 
             /// Waits for the next item, and returns `None` at the end of the response. The first call sends the request.
             ///
+            /// After `None`, the reader has moved, or [is at the end](Self::is_at_end). If a response brings neither, as when a broker
+            /// waits for tiered storage, this sends the request again. So a later call can write too, and a cancellation during that
+            /// write closes the connection.
+            ///
             /// If reading times out or is cancelled, call this again to continue. A new fetch would have to receive the batch from
             /// its start, so with a timer that is shorter than a batch takes, it might never get further.
             ///
@@ -89,19 +94,27 @@ macro_rules! cursor {
             /// - [`ErrorKind::Throttled`](crate::ErrorKind::Throttled) if the previous response was throttled, or a quota has
             ///   emptied this one. After the wait, another call sends the request again. Kafka never sends a batch above ten
             ///   seconds of `consumer_byte_rate`, so for such a batch this repeats until the quota is raised.
+            /// - [`ErrorCode::OffsetNotAvailable`](crate::ErrorCode::OffsetNotAvailable), whose remedy is to wait, after ten responses
+            ///   that have not moved the reader. Another call goes on trying.
             /// - The errors of the transport.
             /// - The errors of [`StreamedRecords::next`](crate::record::StreamedRecords::next), which include the broker's error
             ///   code. Each later call returns the same error, so fetch again with the same reader.
             #[allow(clippy::should_implement_trait, reason = "the items of an iterator cannot borrow it")]
             pub $($async)? fn next(&mut self) -> Result<Option<$item<'_>>, T::Error> {
                 self.feed.pass();
-                if self.fetch.is_unsent() {
-                    self.kafka.settle()$($await)*?;
-                    self.fetch.submit(&mut self.kafka.session, self.feed.next_offset())?;
-                    self.kafka.finish_write()$($await)*?;
+                loop {
+                    if self.fetch.is_unsent() {
+                        self.kafka.settle()$($await)*?;
+                        let offset = self.feed.next_offset();
+                        self.fetch.submit(&mut self.kafka.session, &mut self.feed, offset)?;
+                        self.kafka.finish_write()$($await)*?;
+                    }
+                    if self.kafka.until(|session| self.fetch.step(session, &mut self.feed))$($await)*? {
+                        return Ok(Some(self.feed.take()?));
+                    } else if !self.fetch.repeats(self.feed.next_offset())? {
+                        return Ok(None);
+                    }
                 }
-                let has_item = self.kafka.until(|session| self.fetch.step(session, &mut self.feed))$($await)*?;
-                Ok(if has_item { Some(self.feed.take()?) } else { None })
             }
 
             /// Returns `true` if the reader has reached the end of the committed records, as the response states it.

@@ -39,6 +39,14 @@ impl<'t> Transactions<'t> {
         }
     }
 
+    /// Forgets the transactions, and keeps the table.
+    #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
+    pub(super) const fn clear(&mut self) {
+        self.known.len = 0;
+        self.unknown_from = i64::MAX;
+        self.tracked_from = Some(i64::MAX);
+    }
+
     /// Sets the producer of the next transaction.
     pub(super) const fn set_producer(&mut self, producer_id: i64) {
         self.producer_id = producer_id;

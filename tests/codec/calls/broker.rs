@@ -4,11 +4,14 @@ use super::*;
 use crate::partition_reader::log::{Log, at, marker};
 use embassy_futures::yield_now;
 use kafka_codec::api::constants::IsolationLevel;
-use kafka_codec::api::{fetch::*, list_offsets::*, metadata::*, produce::*};
+use kafka_codec::api::{fetch::*, init_producer_id::*, list_offsets::*, metadata::*, produce::*};
 use kafka_codec::pinned::from_iter;
 use kafka_codec::record::{BatchOptions, Compression, ControlType, RecordBatch, encode_batch};
 use kafka_codec::{Records, compose, frame};
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
+
+/// The epoch of each producer id.
+const EPOCH: i16 = 3;
 
 #[derive(Default)]
 pub(super) struct Broker {
@@ -21,6 +24,25 @@ pub(super) struct Broker {
     pub(super) leaders: Vec<i32>,
     pub(super) code: ErrorCode,
     pub(super) omits_partition: bool,
+    pub(super) cluster_id: &'static str,
+    /// The next sequence number of each producer id.
+    pub(super) producers: Vec<i32>,
+    /// The producer id, partition and sequence number of each idempotent batch, and its offset.
+    pub(super) sequences: HashMap<(i64, i32, i32), i64>,
+    pub(super) written_partitions: Vec<i32>,
+    /// The error codes for the next batches, which are not stored.
+    pub(super) refusals: VecDeque<ErrorCode>,
+    /// `true` if the connection fails after the next batch.
+    pub(super) loses_acknowledgement: bool,
+    /// The number of Fetch responses that lack their records, as with tiered storage.
+    pub(super) empty_fetches: usize,
+    /// The size above which a quota empties a Fetch response.
+    pub(super) largest_fetch: Option<usize>,
+    /// The damage to the next Fetch responses: a byte that their first checksum covers, and its wrong bits.
+    pub(super) flips: VecDeque<Option<(usize, u8)>>,
+    /// The size that each Fetch has asked for, and the bytes of records in all responses.
+    pub(super) asked: Vec<usize>,
+    pub(super) fetched: usize,
     /// The throttle times of the next responses.
     pub(super) throttles: VecDeque<i32>,
     pub(super) is_muted: bool,
@@ -113,7 +135,7 @@ impl Broker {
                 + self.log.batches.iter().map(|batch| batch.1.len()).sum::<usize>()
         ];
         let (api, error_code) = (ApiKey(request.header.request_api_key), self.code.code());
-        let throttle_time_ms = self.throttles.pop_front().unwrap_or(0);
+        let mut throttle_time_ms = self.throttles.pop_front().unwrap_or(0);
         let mut topics = usize::from(!self.omits_partition);
         self.requests.push(api);
         self.is_muted = throttle_time_ms > 0;
@@ -123,7 +145,14 @@ impl Broker {
                 assert_eq!(fetch.isolation_level, IsolationLevel::READ_COMMITTED);
                 let wanted = fetch.topics.get(0).unwrap().partitions.get(0).unwrap();
                 let max = wanted.partition_max_bytes as usize;
-                let (bytes, aborted) = self.log.fetch(wanted.fetch_offset, max);
+                let (mut bytes, aborted) = self.log.fetch(wanted.fetch_offset, max);
+                assert_eq!(fetch.max_bytes, wanted.partition_max_bytes);
+                self.disturb(&mut bytes);
+                if self.largest_fetch.is_some_and(|largest| bytes.len() > largest) {
+                    (throttle_time_ms, self.is_muted) = (700, true);
+                }
+                self.asked.push(max);
+                self.fetched += bytes.len();
                 let partitions = [PartitionData {
                     error_code,
                     high_watermark: self.log.end + self.unstable,
@@ -168,7 +197,12 @@ impl Broker {
                 }];
                 let (brokers, topics) = (from_iter(brokers), &topic[..topics]);
                 request.respond(
-                    &compose!(MetadataResponse { throttle_time_ms, brokers, topics }),
+                    &compose!(MetadataResponse {
+                        throttle_time_ms,
+                        brokers,
+                        cluster_id: Some(self.cluster_id),
+                        topics
+                    }),
                     out,
                 )?
             }
@@ -195,13 +229,28 @@ impl Broker {
                     out,
                 )?
             }
+            ApiKey::INIT_PRODUCER_ID => {
+                assert_eq!(request.decode::<InitProducerIdRequest<'_>>()?.transactional_id, None);
+                let producer_id = self.producers.len() as i64;
+                self.producers.push(0);
+                let response = compose!(InitProducerIdResponse {
+                    throttle_time_ms,
+                    producer_id,
+                    producer_epoch: EPOCH
+                });
+                request.respond(&response, out)?
+            }
             _ => {
                 let produce: ProduceRequest<'_> = request.decode()?;
                 assert_eq!((produce.acks, produce.timeout_ms), (-1, 10_000));
                 let data = produce.topic_data.get(0).unwrap().partition_data.get(0).unwrap();
-                let (base_offset, batch) =
-                    (self.log.end, RecordBatch::decode(data.records.unwrap().0)?);
-                self.append(&batch.records()?.collect::<Result<Vec<_>, _>>()?, Compression::None);
+                let (error_code, base_offset) = match self.refusals.pop_front() {
+                    Some(code) => (code.code(), -1),
+                    None => (error_code, self.store(data.index, data.records.unwrap().0)?),
+                };
+                if std::mem::take(&mut self.loses_acknowledgement) {
+                    self.read_fault = Some((0, Io::ConnectionReset));
+                }
                 let partitions =
                     [PartitionProduceResponse { error_code, base_offset, ..Default::default() }];
                 let topic = [TopicProduceResponse {
@@ -219,6 +268,40 @@ impl Broker {
             change(self);
         }
         Ok(())
+    }
+
+    /// Appends a batch unless it is a repetition, and returns its offset.
+    fn store(&mut self, partition: i32, bytes: &[u8]) -> kafka_codec::Result<i64> {
+        let (offset, batch) = (self.log.end, RecordBatch::decode(bytes)?);
+        let header = batch.header();
+        if batch.has_producer_id() {
+            let key = (header.producer_id, partition, header.base_sequence);
+            if let Some(offset) = self.sequences.get(&key) {
+                return Ok(*offset);
+            }
+            let next = &mut self.producers[header.producer_id as usize];
+            assert_eq!((header.base_sequence, header.producer_epoch), (*next, EPOCH));
+            *next += header.record_count;
+            self.sequences.insert(key, offset);
+        }
+        self.written_partitions.push(partition);
+        self.append(&batch.records()?.collect::<Result<Vec<_>, _>>()?, Compression::None);
+        Ok(offset)
+    }
+
+    /// Empties or damages the records of a response, as planned.
+    fn disturb(&mut self, records: &mut Vec<u8>) {
+        const CRC: usize = 17;
+        if self.empty_fetches > 0 {
+            self.empty_fetches -= 1;
+            records.clear();
+        }
+        if let Some((at, bits)) = self.flips.pop_front().flatten()
+            && let Ok(batch) = RecordBatch::decode_prefix(records)
+        {
+            let len = batch.0.bytes().len();
+            records[CRC + at % (len - CRC)] ^= bits;
+        }
     }
 
     fn next_write_fault(&mut self) -> Option<Result<usize, Io>> {
@@ -249,7 +332,12 @@ impl embedded_io::Read for Broker {
 impl embedded_io::Write for Broker {
     fn write(&mut self, bytes: &[u8]) -> Result<usize, Io> {
         assert!(self.outbox.is_empty(), "a broker reads nothing while it writes");
-        assert!(!self.is_muted, "the channel is muted");
+        // Kafka holds back a request that follows one of these for at most a second.
+        let is_brief = matches!(
+            self.requests.last(),
+            Some(&(ApiKey::METADATA | ApiKey::LIST_OFFSETS | ApiKey::INIT_PRODUCER_ID))
+        );
+        assert!(!self.is_muted || is_brief, "the channel is muted");
         let len = bytes.len().min(self.chunk.unwrap_or(usize::MAX));
         self.is_writing = true;
         self.inbox.extend(&bytes[..len]);

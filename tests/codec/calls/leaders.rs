@@ -31,11 +31,12 @@ fn a_missing_leader_or_partition_is_an_error() {
 }
 
 #[test]
-fn a_leader_that_moves_between_the_requests_is_never_mistaken() {
+fn the_leader_of_the_first_response_counts() {
     let kafka = &mut Broker::new().connect(64);
-    kafka.io_mut().after_request = Some(|broker| broker.leaders[0] = 1);
-    assert_eq!(block_on(kafka.find_leader("t", 0)), Err(ErrorCode::LeaderNotAvailable.into()));
-    assert_eq!(block_on(kafka.find_leader("t", 0)).unwrap().host, "broker-1");
+    kafka.io_mut().after_request = Some(|broker| broker.leaders[0] = (broker.leaders[0] + 1) % 3);
+    for host in ["broker-2", "broker-1", "broker-0"] {
+        assert_eq!(block_on(kafka.find_leader("t", 0)).unwrap().host, host);
+    }
 }
 
 #[test]
@@ -57,6 +58,16 @@ fn a_time_after_the_last_record_finds_the_end() {
     for (time, offset) in [(first, 0), (end, 3), (0, 0), (11, 1), (30, 2), (31, 3)] {
         assert_eq!(block_on(kafka.find_offset("t", 0, time)), Ok(offset), "{time}");
     }
+}
+
+#[test]
+fn the_end_from_an_earlier_call_is_not_returned() {
+    let kafka = &mut Broker::new().connect(64);
+    kafka.io_mut().throttles = [700].into();
+    _ = block_on(kafka.find_offset("t", 0, 40));
+    kafka.io_mut().is_muted = false;
+    kafka.io_mut().append(&[Record { timestamp: 30, ..Record::default() }], Compression::None);
+    assert_eq!(block_on(kafka.find_offset("t", 0, 40)), Ok(1));
 }
 
 #[test]

@@ -48,7 +48,8 @@ fn the_throttle_time_of_a_cancelled_or_refused_call_counts() {
     for call in Call::ALL {
         for polls in 1..12 {
             let kafka = &mut throttled(1);
-            if within(polls, call.make(kafka)).is_none() && kafka.is_open() {
+            let is_cancelled = within(polls, call.make(kafka)).is_none();
+            if is_cancelled && kafka.is_open() && kafka.io_mut().requests.len() == 1 {
                 wait(block_on(Call::Produce.make(kafka)), kafka);
                 block_on(call.make(kafka)).unwrap();
             }
@@ -63,12 +64,12 @@ fn the_throttle_time_of_a_cancelled_or_refused_call_counts() {
 }
 
 #[test]
-fn calls_with_two_requests_finish_although_each_response_is_throttled() {
-    for call in [Call::FindLeader, Call::FindOffset] {
+fn calls_with_several_requests_finish_although_each_response_is_throttled() {
+    for (call, requests) in [(Call::FindLeader, 2), (Call::FindOffset, 2), (Call::Deliver, 3)] {
         let kafka = &mut throttled(10);
-        wait(block_on(call.make(kafka)), kafka);
         block_on(call.make(kafka)).unwrap();
-        assert_eq!(kafka.io_mut().requests.len(), 2);
+        wait(block_on(call.make(kafka)), kafka);
+        assert_eq!(kafka.io_mut().requests.len(), requests);
     }
 }
 

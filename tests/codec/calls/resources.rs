@@ -32,7 +32,7 @@ impl Write for Tape {
 }
 
 /// Makes each blocking call, and returns a number from each.
-fn blocking(tape: &mut Tape) -> Result<[i64; 6], Error> {
+fn blocking(tape: &mut Tape) -> Result<[i64; 7], Error> {
     let ([incoming, outgoing, buffer], reader) = (&mut [[0; 256]; 3], &mut PartitionReader::new(0));
     let mut kafka = Connection::new(tape, "test", incoming, outgoing);
     let leader = kafka.find_leader("t", 0)?.node_id.into();
@@ -40,6 +40,10 @@ fn blocking(tape: &mut Tape) -> Result<[i64; 6], Error> {
     let mut large = kafka.produce_large("t", 0, Record::default(), sum(b"large"))?;
     large.write_all(b"large")?;
     let large = large.finish()?;
+    let mut writer = PartitionWriter::for_key("t", b"key", buffer);
+    writer.push(reading(b"once"))?;
+    kafka.find_leader_for(&mut writer)?;
+    let once = kafka.deliver(&mut writer)?;
     let end = kafka.find_offset("t", 0, i64::MAX)?;
     let mut pages = kafka.download("t", 0, reader, buffer);
     while pages.next()?.is_some() {}
@@ -49,12 +53,12 @@ fn blocking(tape: &mut Tape) -> Result<[i64; 6], Error> {
     while records.next()?.is_some() {
         count += 1;
     }
-    Ok([leader, small, large, end, downloaded, count])
+    Ok([leader, small, large, once, end, downloaded, count])
 }
 
 #[test]
 fn no_call_allocates() {
-    let (tape, expected) = (&mut Tape(Some(Broker::sample()), vec![]), Ok([2, 7, 8, 9, 3, 4]));
+    let (tape, expected) = (&mut Tape(Some(Broker::sample()), vec![]), Ok([2, 7, 8, 9, 10, 3, 5]));
     assert_eq!(blocking(tape), expected);
     tape.0 = None;
     let counts = allocation_counter::measure(|| assert_eq!(blocking(tape), expected));
@@ -83,5 +87,5 @@ fn each_call_can_be_spawned() {
         );
         kafka.produce("t", 0, values.iter().map(|value| record(value.as_bytes()))).await
     });
-    assert_eq!(runtime.block_on(task).unwrap(), Ok(9));
+    assert_eq!(runtime.block_on(task).unwrap(), Ok(10));
 }

@@ -77,6 +77,12 @@ impl<'r> PageFeed<'r> {
 }
 
 impl Feed for PageFeed<'_> {
+    fn begin(&mut self, _: usize) -> u32 {
+        self.selector.restart(Paged::CRC);
+        // A broker sends the first batch even if it is above the limit.
+        1
+    }
+
     fn read_number(&mut self, field: FieldId, value: i64) -> Result<()> {
         self.selector.read_number(field, value)
     }

@@ -1,24 +1,23 @@
-//! Returns whole records, for a connection's `fetch`.
+//! Returns whole records, for a connection's `fetch`, and none before a checksum has vouched for its bytes.
 
 use super::Feed;
+use super::pieces::{Mode, Piece, Pieces};
 use crate::error::Result;
-use crate::record::batch::MAGIC;
-use crate::record::crc::Crc32c;
+use crate::record::decoder::CrcUse;
 use crate::record::reader::selector::Selector;
 use crate::record::reader::streamed::Whole;
-use crate::record::{PartitionReader, StreamedRecord, field};
+use crate::record::{PartitionReader, StreamedRecord};
 use crate::schema::FieldId;
 use crate::stream::Chunk;
 use core::mem;
 
-/// Returns whole records. It passes one batch at a time to the selector, and compares the checksum first, in the selector's
-/// place, if there is room for the batch.
+/// The least and the most bytes that a request asks for.
+const MIN_BYTES: u32 = 16_384;
+const MAX_BYTES: u32 = 1 << 20;
+
+/// Returns whole records. It passes one piece at a time to the selector, and compares the checksums in the selector's place.
 pub(crate) struct RecordFeed<'r> {
-    /// The number of bytes of the current batch that the selector has not got.
-    batch_left: u32,
-    /// `true` if the checksum of the current batch is wrong. The selector still reads the batch, so that the error and the
-    /// position of the reader are those of `stream`.
-    is_damaged: bool,
+    pieces: Pieces,
     /// `true` if the program has a record that the reader has not passed.
     is_due: bool,
     pub(super) selector: Selector<'r, Whole<'r>>,
@@ -27,7 +26,7 @@ pub(crate) struct RecordFeed<'r> {
 impl<'r> RecordFeed<'r> {
     pub(crate) fn new(reader: &'r mut PartitionReader, buffer: &'r mut [u8]) -> Self {
         let selector = Selector::new(reader, Whole::new(buffer));
-        Self { batch_left: 0, is_damaged: false, is_due: false, selector }
+        Self { pieces: Pieces::START, is_due: false, selector }
     }
 
     /// Returns the record that `read_records` has announced.
@@ -41,52 +40,64 @@ impl<'r> RecordFeed<'r> {
     pub(crate) fn pass(&mut self) {
         if mem::take(&mut self.is_due) {
             self.selector.pass_record();
-        }
-    }
-
-    /// Begins the batch at the start of `input`. Returns `false` if more of it has to arrive first.
-    fn begin_batch(&mut self, input: &Chunk<'_>, room: usize) -> bool {
-        // Until the length has arrived, this is only the size of the bytes that end with it.
-        let front = input.bytes.get(..field::LENGTH_FROM);
-        let length: u32 = field::get(front.unwrap_or_default(), field::BATCH_LENGTH);
-        let size = length.saturating_add(field::LENGTH_FROM as u32);
-        let is_checked_first = size as usize <= room && size <= input.total();
-        if is_checked_first {
-            let Some(batch) = input.bytes.get(..size as usize) else { return false };
-            self.is_damaged |= self.selector.reader().checks_crcs && has_wrong_crc(batch);
-        }
-        self.selector.set_verified(is_checked_first && !self.is_damaged);
-        // A buffer that cannot hold a length never holds a whole batch, so the selector then gets all batches at once.
-        self.batch_left = if front.is_some() { size } else { u32::MAX };
-        true
-    }
-}
-
-impl Feed for RecordFeed<'_> {
-    fn read_number(&mut self, field: FieldId, value: i64) -> Result<()> {
-        self.selector.read_number(field, value)
-    }
-
-    fn read_records(&mut self, input: &mut Chunk<'_>, room: usize) -> Result<bool> {
-        loop {
-            let before = input.total();
-            let is_paused = self.selector.read_records(input, self.batch_left)?;
-            self.batch_left -= before - input.total();
-            if is_paused {
-                if !self.is_damaged {
-                    return Ok(true);
-                }
-            } else if self.batch_left > 0 || input.total() == 0 || !self.begin_batch(input, room) {
-                return Ok(false);
+            if self.pieces.is_at_mark() {
+                self.selector.keep_passed();
             }
         }
     }
 }
 
-/// Returns `true` for a batch whose checksum does not match. The selector checks a message of magic 0 or 1 by itself.
-fn has_wrong_crc(batch: &[u8]) -> bool {
-    batch.split_first_chunk::<{ field::CRC_FROM }>().is_some_and(|(front, rest)| {
-        field::get::<i8>(front, field::MAGIC) == MAGIC
-            && field::get::<u32>(front, field::CRC) != Crc32c::append(0, rest)
-    })
+impl Feed for RecordFeed<'_> {
+    fn begin(&mut self, room: usize) -> u32 {
+        self.pieces = Pieces::START;
+        self.selector.restart(CrcUse::Skipped);
+        let reader = self.selector.reader_mut();
+        // A response that was cut short leaves marks that nothing has confirmed.
+        reader.marks.end_batch(false);
+        let most = room.clamp(MIN_BYTES as usize, MAX_BYTES as usize) as u32;
+        let max_bytes = reader.useful_bytes.clamp(MIN_BYTES, most);
+        // Growing slowly wastes little while the cause of a lower limit lasts.
+        reader.useful_bytes = max_bytes + max_bytes / 8;
+        max_bytes
+    }
+
+    fn note_throttle(&mut self) {
+        self.selector.reader_mut().useful_bytes /= 2;
+    }
+
+    fn read_number(&mut self, field: FieldId, value: i64) -> Result<()> {
+        self.selector.read_number(field, value)
+    }
+
+    fn read_records(&mut self, input: &mut Chunk<'_>, room: usize) -> Result<bool> {
+        let Self { pieces, selector, .. } = self;
+        loop {
+            let before = input.total();
+            let has_record = if pieces.mode == Mode::Marking {
+                input.bytes = input.bytes.get(pieces.unread as usize..).unwrap_or_default();
+                false
+            } else {
+                selector.read_records(input, pieces.unread)?
+            };
+            pieces.unread -= before - input.total();
+            if has_record {
+                // Of a record that does not fit, the program gets no bytes that could be wrong.
+                match pieces.mode {
+                    Mode::Returning if pieces.is_intact || !selector.form.fits() => {
+                        return Ok(true);
+                    }
+                    Mode::Returning => pieces.withhold(selector.reader_mut()),
+                    Mode::Withholding | Mode::Marking => {}
+                }
+            } else if pieces.unread > 0 || input.total() == 0 {
+                return Ok(false);
+            } else {
+                match pieces.begin(input, room as u32, selector.reader_mut()) {
+                    Piece::Incomplete => return Ok(false),
+                    Piece::Ready => {}
+                    Piece::Damaged => selector.set_damaged(),
+                }
+            }
+        }
+    }
 }

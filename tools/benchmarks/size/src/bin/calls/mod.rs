@@ -4,7 +4,7 @@
 use crate::guide::{Result, Socket, connected, handle, program, topic};
 use core::hint::black_box;
 use kafka_codec::Connection;
-use kafka_codec::record::{Page, PartitionReader, Record, TransactionSlot, ValueSum};
+use kafka_codec::record::{Page, PartitionReader, PartitionWriter, Record, TransactionSlot, ValueSum};
 
 pub(crate) fn record() -> Record<'static> {
     Record { timestamp: black_box(0), value: Some(size::input()), ..Record::default() }
@@ -23,20 +23,37 @@ pub(crate) fn produce_after(
     kafka.produce(topic(), 0, [record()])
 }
 
+pub(crate) fn deliver() {
+    connected(|kafka| {
+        let mut buffer = [0; 256];
+        let mut writer = PartitionWriter::new(topic(), 0, &mut buffer);
+        writer.push(record())?;
+        kafka.deliver(black_box(&mut writer))
+    });
+}
+
+pub(crate) fn fetch() {
+    connected(read);
+}
+
 /// Finds the leader, produces, and fetches.
 pub(crate) fn consume() {
     connected(|kafka| {
         black_box(kafka.find_leader(topic(), 0)?);
         black_box(kafka.produce(topic(), 0, [record()])?);
-        let (mut buffer, mut aborted) = ([0; 256], [TransactionSlot::EMPTY; 128]);
-        let reader = &mut PartitionReader::new(0);
-        let mut records =
-            kafka.fetch(topic(), 0, black_box(reader), &mut buffer).with_transactions(&mut aborted);
-        while let Some(record) = records.next()? {
-            handle(record)?;
-        }
-        Ok(())
+        read(kafka)
     });
+}
+
+fn read(kafka: &mut Connection<'_, Socket>) -> Result<()> {
+    let (mut buffer, mut aborted) = ([0; 256], [TransactionSlot::EMPTY; 128]);
+    let reader = &mut PartitionReader::new(0);
+    let mut records =
+        kafka.fetch(topic(), 0, black_box(reader), &mut buffer).with_transactions(&mut aborted);
+    while let Some(record) = records.next()? {
+        handle(record)?;
+    }
+    Ok(())
 }
 
 pub(crate) fn produce_large() {

@@ -1,0 +1,63 @@
+//! The steps that precede the batch of `deliver`: reading the cluster's id, and taking a producer id.
+
+use super::{Next, OffsetReply};
+use crate::api::init_producer_id::*;
+use crate::api::metadata::MetadataResponse;
+use crate::compose;
+use crate::connection::{BufferedSession, Progress};
+use crate::error::Result;
+
+pin!(INIT_PRODUCER_ID, RESPONSE: 1 of InitProducerIdRequest);
+
+/// Hashes the cluster's id in a Metadata response, with FNV-1a.
+pub(in crate::connection) struct ClusterReply {
+    hash: u32,
+    /// `true` while the bytes of the id arrive.
+    is_in_id: bool,
+}
+
+impl ClusterReply {
+    pub(in crate::connection) const NEW: Self = Self { hash: 0x811c_9dc5, is_in_id: false };
+
+    /// Reads the response, and keeps the hash for the rest of the connection.
+    pub(in crate::connection) fn step<const N: usize>(
+        &mut self,
+        kafka: &mut BufferedSession<'_, N>,
+    ) -> Result<Progress<u32>> {
+        loop {
+            if self.is_in_id {
+                for byte in kafka.take_payload() {
+                    self.hash = (self.hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193);
+                }
+            }
+            match kafka.next_field()? {
+                Next::Field(field) => self.is_in_id = field == MetadataResponse::cluster_id,
+                Next::Waiting => return Ok(Progress::Waiting),
+                Next::End => return Ok(Progress::Done(*kafka.calls.cluster.insert(self.hash))),
+            }
+        }
+    }
+}
+
+impl OffsetReply {
+    /// Reads the producer id in place of an offset.
+    pub(in crate::connection) const PRODUCER_ID: Self =
+        Self::new(InitProducerIdResponse::error_code, InitProducerIdResponse::producer_id);
+}
+
+impl<const N: usize> BufferedSession<'_, N> {
+    /// Returns the hash of the cluster's id, once a [`ClusterReply`] has read it on this connection.
+    pub(in crate::connection) const fn cluster(&self) -> Option<u32> {
+        self.calls.cluster
+    }
+
+    pub(in crate::connection) fn submit_init_producer_id(&mut self) -> Result<()> {
+        let request = compose!(InitProducerIdRequest { transactional_id: None });
+        self.submit_call(INIT_PRODUCER_ID, request, RESPONSE)
+    }
+
+    /// Returns the epoch in the InitProducerId response that has just been read. It is the last field.
+    pub(in crate::connection) const fn producer_epoch(&self) -> i16 {
+        self.calls.scan.value() as i16
+    }
+}
