@@ -78,15 +78,15 @@ fn download(broker: &str, topic: &str, offset: i64, mut file: File) -> Result<i6
     let (mut incoming, mut outgoing, mut page) = ([0; 1_024], [0; 512], [0; 1_024]);
     let leader = leader::find(broker, topic, leader::IfMissing::Fail)?;
     let mut kafka = Connection::connect(leader, "download", &mut incoming, &mut outgoing)?;
-    #[cfg(any(feature = "gzip", feature = "lz4"))]
+    #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
     let mut window = [0; 1 << 16];
-    #[cfg(any(feature = "gzip", feature = "lz4"))]
+    #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
     let mut unpacker = kafka_codec::record::Unpacker::new(&mut window);
 
     let mut reader = PartitionReader::new(offset);
     loop {
         let mut pages = kafka.download(topic, 0, &mut reader, &mut page);
-        #[cfg(any(feature = "gzip", feature = "lz4"))]
+        #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
         {
             pages = pages.with_unpacker(&mut unpacker);
         }

@@ -5,10 +5,12 @@
 //! messages.
 
 // `message`, `structure` and `field` have the three levels of a schema. `kind`, `versions`, `default`, `preset` and
-// `annotation` are properties of a field. `ids` identifies structures and fields, and `api_key` the APIs.
+// `annotation` are properties of a field. `ids` identifies structures and fields, `api_key` the APIs, and
+// `compression` the codecs.
 
 mod annotation;
 mod api_key;
+pub(crate) mod compression;
 mod default;
 mod field;
 mod ids;

@@ -22,6 +22,8 @@ mod code_lengths;
 mod copy;
 #[cfg(feature = "gzip")]
 mod deflate;
+#[cfg(any(feature = "snappy", feature = "zstd"))]
+mod gathered;
 #[cfg(feature = "gzip")]
 mod gzip;
 #[cfg(feature = "gzip")]
@@ -43,9 +45,9 @@ mod snappy_block;
 #[cfg(feature = "gzip")]
 mod split;
 mod strict;
-#[cfg(any(feature = "gzip", feature = "lz4"))]
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
 mod unpacker;
-#[cfg(any(feature = "gzip", feature = "lz4"))]
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
 mod window;
 #[cfg(feature = "zstd")]
 mod zstd;
@@ -57,7 +59,7 @@ pub use lz4::Lz4;
 #[cfg(feature = "snappy")]
 pub use snappy::Snappy;
 pub(super) use strict::Strict;
-#[cfg(any(feature = "gzip", feature = "lz4"))]
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
 pub use unpacker::Unpacker;
 #[cfg(feature = "zstd")]
 pub use zstd::{ZstdDecoder, ZstdEncoder};

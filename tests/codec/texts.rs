@@ -35,11 +35,11 @@ const KINDS: [ErrorKind; 33] = [
     ErrorKind::BodyMissing,
     ErrorKind::TooManyGaps { limit: 1 },
     ErrorKind::GapLength { length: 4, given: 1 },
-    ErrorKind::CompressedBatch { size: 4 },
+    ErrorKind::CompressedBatch { codec: kafka_codec::record::Compression::Snappy, size: 4 },
     ErrorKind::Throttled { time_ms: 4 },
     ErrorKind::Session(SessionFault::NoVersion(ApiKey(400))),
 ];
-const BATCH_FAULTS: [BatchFault; 11] = [
+const BATCH_FAULTS: [BatchFault; 13] = [
     BatchFault::Crc,
     BatchFault::Magic,
     BatchFault::Length,
@@ -51,6 +51,8 @@ const BATCH_FAULTS: [BatchFault; 11] = [
     BatchFault::Delta,
     BatchFault::Partitions,
     BatchFault::Transactions,
+    BatchFault::Undelivered,
+    BatchFault::Timestamp,
 ];
 const SESSION_FAULTS: [SessionFault; 9] = [
     SessionFault::Full,

@@ -75,7 +75,7 @@ macro_rules! cursor {
             }
 
             /// Decompresses batches with `unpacker`, which can also be used for the next responses.
-            #[cfg(any(feature = "gzip", feature = "lz4"))]
+            #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
             pub fn with_unpacker(mut self, unpacker: &'r mut crate::record::Unpacker<'_>) -> Self {
                 self.feed.set_unpacker(unpacker);
                 self

@@ -1,12 +1,14 @@
 //! Decompresses batches that arrive in chunks.
 
+#[cfg(any(feature = "snappy", feature = "zstd"))]
+use super::gathered::{Gathered, Whole};
 use super::window::Window;
 use crate::error::{BatchFault, ErrorKind};
 use crate::record::reader::{Unpack, compressed};
 use crate::record::{BatchHeader, Compression, RecordDecoder, RecordEvent};
 use core::fmt;
 
-/// Decompresses batches that are larger than memory.
+/// Decompresses batches that arrive in chunks, for `fetch`, `download`, `stream` and `chunks`.
 ///
 /// ```
 /// # #[cfg(feature = "embedded-io")]
@@ -42,18 +44,21 @@ use core::fmt;
 /// # }
 /// ```
 ///
-/// [`RecordChunks`](crate::record::RecordChunks) takes an unpacker in the same way.
-///
-/// It reads gzip and LZ4, if their features are enabled. To read Snappy and Zstandard, receive the response as a whole,
-/// and use [`PartitionReader::read`](crate::record::PartitionReader::read).
+/// It reads each of gzip, Snappy, LZ4 and Zstandard if the feature with that name is enabled: `gzip`, `snappy`, `lz4` or `zstd`.
 ///
 /// # Memory
-/// Compressed bytes refer to earlier content, which the window has to contain. 32,768 bytes are enough for all batches that
-/// are compressed with gzip, and 65,536 for LZ4. A batch that decompresses to fewer bytes needs only a window of its own size,
-/// but at least 258 bytes. If the window is too small for a batch,
-/// [`StreamedRecords::next`](crate::record::StreamedRecords::next) returns an error with a size that is enough.
+/// Compressed bytes refer to earlier content, which the window has to contain:
 ///
-/// In addition to the window, this type takes 4 KB, or half a kilobyte without the feature `gzip`.
+/// | Codec | A window that is enough |
+/// |---|---|
+/// | gzip | The decompressed batch, but at least 258 and at most 32,768 bytes |
+/// | LZ4 | The decompressed batch, but at least 258 and at most 65,536 bytes |
+/// | Snappy, Zstandard | The compressed and the decompressed batch together |
+///
+/// If the window is too small, reading fails with [`ErrorKind::BufferTooSmall`] and a size that is enough. If it cannot even hold
+/// the compressed bytes of Snappy or Zstandard, the error is [`ErrorKind::CompressedBatch`].
+///
+/// In addition to the window, this type takes 4 KB, or half a kilobyte without the feature `gzip`. Zstandard takes 9.5 KB of stack.
 pub struct Unpacker<'w> {
     window: Window<'w>,
     codec: Codec,
@@ -68,10 +73,14 @@ pub struct Unpacker<'w> {
 
 #[derive(Clone, Copy, Debug)]
 enum Codec {
+    /// No batch has begun.
+    None,
     #[cfg(feature = "gzip")]
     Gzip,
     #[cfg(feature = "lz4")]
     Lz4,
+    #[cfg(any(feature = "snappy", feature = "zstd"))]
+    Gathered(Gathered),
 }
 
 impl<'w> Unpacker<'w> {
@@ -79,10 +88,7 @@ impl<'w> Unpacker<'w> {
     pub fn new(window: &'w mut [u8]) -> Self {
         Self {
             window: Window::new(window),
-            #[cfg(feature = "gzip")]
-            codec: Codec::Gzip,
-            #[cfg(not(feature = "gzip"))]
-            codec: Codec::Lz4,
+            codec: Codec::None,
             #[cfg(feature = "gzip")]
             gzip: super::gzip::Pieces::new(),
             #[cfg(feature = "lz4")]
@@ -94,37 +100,61 @@ impl<'w> Unpacker<'w> {
 
     /// Decompresses a part of `input`. Returns `None` if it is malformed, or the window is too small.
     fn fill(&mut self, input: &mut &[u8]) -> Option<()> {
-        match self.codec {
+        match &mut self.codec {
+            Codec::None => None,
             #[cfg(feature = "gzip")]
             Codec::Gzip => self.gzip.read(input, &mut self.window),
             #[cfg(feature = "lz4")]
             Codec::Lz4 => self.lz4.read(input, &mut self.window, self.records.has_records()),
+            #[cfg(any(feature = "snappy", feature = "zstd"))]
+            Codec::Gathered(codec) => codec.read(input, &mut self.window),
         }
     }
 
     /// Returns `true` if the compressed bytes can end here.
     fn is_complete(&self) -> bool {
         match self.codec {
+            Codec::None => false,
             #[cfg(feature = "gzip")]
             Codec::Gzip => self.gzip.is_complete(),
             #[cfg(feature = "lz4")]
             Codec::Lz4 => self.lz4.is_complete(),
+            #[cfg(any(feature = "snappy", feature = "zstd"))]
+            Codec::Gathered(codec) => codec.is_complete(),
         }
     }
 
-    /// Returns the error for a window that is too small.
-    fn too_small(&self) -> ErrorKind {
+    /// Begins a batch that is decompressed at once.
+    #[cfg(any(feature = "snappy", feature = "zstd"))]
+    fn gather(&mut self, header: &BatchHeader, decompress: Whole) -> Result<(), ErrorKind> {
+        let size = (header.batch_length as usize).saturating_sub(crate::record::batch::MIN_LENGTH);
+        if size > self.window.size() {
+            // The size of the content, and so that of a window that is enough, is unknown.
+            return Err(compressed(header));
+        }
+        self.codec = Codec::Gathered(Gathered::new(size, decompress));
+        Ok(())
+    }
+
+    /// Returns the error for the window, if that is too small for the batch.
+    fn too_small(&self) -> Option<ErrorKind> {
+        #[cfg(any(feature = "gzip", feature = "lz4"))]
+        let is_small_ring = self.window.is_too_small() || self.window.size() < MIN_WINDOW;
         let need = match self.codec {
+            Codec::None => None,
             #[cfg(feature = "gzip")]
-            Codec::Gzip => super::gzip::Pieces::WINDOW,
+            Codec::Gzip => is_small_ring.then_some(super::gzip::Pieces::WINDOW),
             #[cfg(feature = "lz4")]
-            Codec::Lz4 => super::lz4::Pieces::WINDOW,
+            Codec::Lz4 => is_small_ring.then_some(super::lz4::Pieces::WINDOW),
+            #[cfg(any(feature = "snappy", feature = "zstd"))]
+            Codec::Gathered(codec) => codec.need,
         };
-        ErrorKind::BufferTooSmall { need }
+        need.map(|need| ErrorKind::BufferTooSmall { need })
     }
 }
 
-/// The size of the smallest window. A symbol of gzip can stand for this number of bytes.
+/// The size of the smallest ring. A symbol of gzip can stand for this number of bytes.
+#[cfg(any(feature = "gzip", feature = "lz4"))]
 const MIN_WINDOW: usize = 258;
 
 impl Unpack for Unpacker<'_> {
@@ -137,12 +167,20 @@ impl Unpack for Unpacker<'_> {
             }
             #[cfg(feature = "lz4")]
             Compression::Lz4 => (self.codec, self.lz4) = (Codec::Lz4, super::lz4::Pieces::new()),
+            #[cfg(feature = "snappy")]
+            Compression::Snappy => self.gather(header, |input, output| {
+                super::Decompress::decompress(&mut super::Snappy::default(), input, output)
+            })?,
+            #[cfg(feature = "zstd")]
+            Compression::Zstd => self.gather(header, |input, output| {
+                super::Decompress::decompress(&mut super::ZstdDecoder::new(), input, output)
+            })?,
             _ => return Err(compressed(header)),
         }
         self.window.clear();
         self.fault = None;
         self.records = RecordDecoder::after_header(header);
-        if self.window.size() < MIN_WINDOW { Err(self.too_small()) } else { Ok(()) }
+        self.too_small().map_or(Ok(()), Err)
     }
 
     fn read(
@@ -175,8 +213,7 @@ impl Unpack for Unpacker<'_> {
             }
             if self.fill(input).is_none() {
                 let malformed = ErrorKind::Batch(BatchFault::Compressed);
-                let is_too_small = self.window.is_too_small();
-                self.fault = Some(if is_too_small { self.too_small() } else { malformed });
+                self.fault = Some(self.too_small().unwrap_or(malformed));
             } else if !self.window.has_unread() {
                 return Ok(false);
             }

@@ -16,6 +16,10 @@ pub(super) struct Window<'w> {
     is_too_small: bool,
 }
 
+#[cfg_attr(
+    not(any(feature = "gzip", feature = "lz4")),
+    allow(dead_code, reason = "only these codecs use the ring")
+)]
 impl<'w> Window<'w> {
     pub(super) const fn new(bytes: &'w mut [u8]) -> Self {
         Self { bytes, end: 0, known: 0, unread: 0, is_too_small: false }
@@ -82,6 +86,17 @@ impl<'w> Window<'w> {
             length -= len;
         }
         Some(())
+    }
+
+    /// Lends all bytes to `write`, which returns the number of unread bytes that it has put at their start.
+    #[cfg(any(feature = "snappy", feature = "zstd"))]
+    pub(super) fn overwrite(
+        &mut self,
+        write: impl FnOnce(&mut [u8]) -> Option<usize>,
+    ) -> Option<()> {
+        debug_assert!(!self.has_unread());
+        self.end = 0;
+        write(self.bytes).map(|len| self.advance(len))
     }
 
     /// Adds the `len` bytes that have been written from `end` on, without wrapping around.

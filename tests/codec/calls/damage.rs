@@ -58,8 +58,7 @@ fn damage_on_the_broker_returns_no_record_of_its_batch() {
 fn damage_in_any_copy_repeats_no_record_and_changes_none() {
     for seed in 0..200 {
         let mut random = fastrand::Rng::with_seed(seed);
-        let codec = [Compression::None, Compression::None, Compression::Gzip, Compression::Lz4]
-            [random.usize(..4)];
+        let codec = Compression::from_id(random.u8(..7).saturating_sub(2));
         let (len, incoming) = (random.usize(1..300), random.usize(16..600));
         let counts = [(); 3].map(|()| random.i64(1..40));
         let kafka =

@@ -2,11 +2,11 @@
 
 use super::*;
 use crate::partition_reader::endings::{cases::ENDINGS, packed};
-use kafka_codec::record::{Compression, Unpacker};
+use kafka_codec::record::Unpacker;
 
 #[test]
 fn batches_that_java_reads_are_fetched_and_downloaded() {
-    let endings = ENDINGS.into_iter().filter(|ending| ending.codec != Compression::Snappy);
+    let endings = ENDINGS.into_iter();
     for (ending, incoming) in endings.flat_map(|ending| [1, 3, 512].map(|size| (ending, size))) {
         let mut broker = Broker::new();
         broker.log.end = 3;

@@ -126,7 +126,10 @@ fn a_batch_that_cannot_be_unpacked_is_given_up_and_can_be_skipped() {
     let (kafka, reader, buffer) =
         (&mut broker.connect(512), &mut PartitionReader::new(0), &mut [0; 64]);
     let mut records = kafka.fetch("t", 0, reader, buffer);
-    assert_eq!(block_on(records.next()).unwrap_err().remedy(), Remedy::GiveUp);
+    let error = block_on(records.next()).unwrap_err();
+    assert_eq!(error.remedy(), Remedy::GiveUp);
+    let text = error.to_string();
+    assert!(text.contains("compressed with snappy") && text.contains("with_unpacker"), "{text}");
     records.skip_batch();
     assert_eq!(reader.next_offset(), 2);
 }
@@ -141,11 +144,10 @@ proptest! {
         chunk in 1usize..300,
         step in 1usize..8,
     ) {
-        // An unpacker reads neither Snappy nor the wrappers of old messages.
+        // An unpacker does not read the wrappers of old messages.
         let streams = |(part, _): &(Part, u8)| match *part {
-            Part::Batch(codec) | Part::Transaction(_, codec) => codec != Compression::Snappy,
             Part::Legacy(_, codec) => codec == Compression::None,
-            Part::End(..) => true,
+            _ => true,
         };
         let log = Log::new(&Vec::from_iter(parts.into_iter().filter(streams)));
         let kafka = &mut Broker { log, chunk: Some(chunk), ..Broker::new() }.connect(incoming);

@@ -176,8 +176,8 @@ fn after_a_cut_at_any_byte_each_record_is_verified_once() {
 #[test]
 fn a_batch_that_cannot_be_read_says_why_and_can_be_skipped() {
     for (unreadable, advice) in [
-        (batch(at(0), &[0, 4], 4, Compression::Snappy), "compression.type"),
-        (batch(at(0), &[0, 4], 4, Compression::Zstd), "compression.type"),
+        (batch(at(0), &[0, 4], 4, Compression::Snappy), "with snappy"),
+        (batch(at(0), &[0, 4], 4, Compression::Zstd), "with zstd"),
         (batch(at(0), &[0, 4], 4, Compression::Gzip), "Unpacker"),
         (legacy(1, &[4], Compression::None), "does not read its format"),
     ] {

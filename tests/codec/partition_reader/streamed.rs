@@ -310,7 +310,10 @@ fn a_compressed_batch_is_an_error_until_it_is_skipped() {
     for _ in 0..2 {
         let result = collect(&mut reader.stream(&mut buffer), &body, 9, &mut offsets);
         let size = packed.len() as u32;
-        assert_eq!(result.unwrap_err().kind, ErrorKind::CompressedBatch { size });
+        assert_eq!(
+            result.unwrap_err().kind,
+            ErrorKind::CompressedBatch { codec: Compression::Zstd, size }
+        );
         assert_eq!(reader.next_offset(), 1);
     }
     let mut records = reader.stream(&mut buffer);

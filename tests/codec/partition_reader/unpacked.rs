@@ -99,15 +99,33 @@ fn the_error_says_how_large_the_window_must_be() {
 }
 
 #[test]
-fn other_codecs_are_errors_until_their_batch_is_skipped() {
+fn snappy_and_zstandard_need_a_window_for_both_forms_of_a_batch() {
+    for codec in [Compression::Snappy, Compression::Zstd] {
+        let (packed, plain) = large(codec);
+        let need = packed.len() + plain.len() - 2 * BATCH_HEADER_LEN;
+        for window in [packed.len() - BATCH_HEADER_LEN, packed.len() + 1_000, need - 1] {
+            let (count, error) =
+                compare(&mut PartitionReader::new(0), &packed, &plain, window, 500);
+            assert_eq!((count, error.unwrap().needed()), (0, Some(need)), "{codec} {window}");
+        }
+        for piece in [1, 100, usize::MAX] {
+            let mut reader = PartitionReader::new(0);
+            assert_eq!(compare(&mut reader, &packed, &plain, need, piece), (3_000, None));
+            assert_eq!(reader.next_offset(), 3_005);
+        }
+    }
+}
+
+#[test]
+fn a_batch_that_the_window_cannot_gather_is_an_error_until_it_is_skipped() {
     let next = batch(at(3_005), &[3_005], 3_005, Compression::Lz4);
     for codec in [Compression::Snappy, Compression::Zstd] {
         let (packed, plain) = large(codec);
         let log = [&packed[..], &next].concat();
         let mut reader = PartitionReader::new(0);
-        let (count, error) = compare(&mut reader, &log, &plain, 65_536, 500);
+        let (count, error) = compare(&mut reader, &log, &plain, 1_000, 500);
         let size = packed.len() as u32;
-        assert_eq!((count, error.unwrap().kind), (0, ErrorKind::CompressedBatch { size }));
+        assert_eq!((count, error.unwrap().kind), (0, ErrorKind::CompressedBatch { codec, size }));
 
         let (mut buffer, mut window, mut offsets) = ([0; 100], [0; 1_000], vec![]);
         let mut unpacker = Unpacker::new(&mut window);

@@ -29,7 +29,7 @@ fn in_pieces(codec: Codec, input: &[u8], size: usize, window: &mut [u8]) -> Opti
 fn check(codec: Codec, input: &[u8]) -> bool {
     let compression = match codec {
         Codec::Gzip => Compression::Gzip,
-        Codec::Lz4 => Compression::Lz4,
+        _ => Compression::Lz4,
     };
     let mut whole = std::vec![0; 1 << 19];
     let len = { compression }.decompress(input, &mut whole);
