@@ -84,20 +84,19 @@ impl Pieces {
         room: u32,
         reader: &mut PartitionReader,
     ) -> Piece {
-        if self.batch_left == 0 {
-            self.begin_batch(input, reader.checks_crcs);
-            if self.batch_left == 0 {
-                return if self.unread > 0 { Piece::Ready } else { Piece::Incomplete };
-            }
+        if self.batch_left == 0
+            && (self.awaits_batch(input, room) || !self.begin_batch(input, reader.checks_crcs))
+        {
+            return self.without_piece();
         }
         let len = if self.batch_left > room {
             (self.batch_left - 1) % room.max(1) + 1
         } else {
             self.batch_left
         };
-        let after_front = input.bytes.get(self.unread as usize..).unwrap_or_default();
-        let Some(piece) = after_front.get(..len as usize) else {
-            return if self.unread > 0 { Piece::Ready } else { Piece::Incomplete };
+        let Some(piece) = input.bytes.get(self.unread as usize..(self.unread + len) as usize)
+        else {
+            return self.without_piece();
         };
         self.sum = Crc32c::append(self.sum, piece);
         self.unread += len;
@@ -112,24 +111,50 @@ impl Pieces {
         Piece::Ready
     }
 
-    /// Takes the bytes that precede those of the checksum, and leaves them unread.
-    fn begin_batch(&mut self, input: &Chunk<'_>, checks_crcs: bool) {
-        self.unread = (input.bytes.len() - self.front.fill(input.bytes).len()) as u32;
-        if !self.front.is_full() {
-            return;
-        }
-        let front = mem::replace(&mut self.front, Prefix::EMPTY);
-        let length: u32 = field::get(front.bytes(), field::BATCH_LENGTH);
+    /// Returns `true` if the next batch fits, but has not arrived. Reading it at once takes fewer instructions.
+    fn awaits_batch(&self, input: &Chunk<'_>, room: u32) -> bool {
+        // The length is 0 until it has arrived.
+        let length: u32 = field::get(input.bytes, field::BATCH_LENGTH);
+        let size = length.saturating_add(field::LENGTH_FROM as u32);
+        input.bytes.len() < size as usize
+            && size <= room.min(input.total())
+            && self.front.bytes().is_empty()
+    }
+
+    /// Lets the bytes that need no checksum be read, if there are any.
+    const fn without_piece(&self) -> Piece {
+        if self.unread > 0 { Piece::Ready } else { Piece::Incomplete }
+    }
+
+    /// Looks at the bytes that precede those of the checksum, and leaves them unread. Returns `true` if pieces follow.
+    fn begin_batch(&mut self, input: &Chunk<'_>, checks_crcs: bool) -> bool {
+        let joined;
+        let front = match input.bytes.first_chunk::<{ field::CRC_FROM }>() {
+            Some(front) if self.front.bytes().is_empty() => {
+                self.unread = field::CRC_FROM as u32;
+                front.as_slice()
+            }
+            _ => {
+                self.unread = (input.bytes.len() - self.front.fill(input.bytes).len()) as u32;
+                if !self.front.is_full() {
+                    return false;
+                }
+                joined = mem::replace(&mut self.front, Prefix::EMPTY);
+                joined.bytes()
+            }
+        };
+        let length: u32 = field::get(front, field::BATCH_LENGTH);
         let left = length.saturating_sub((field::CRC_FROM - field::LENGTH_FROM) as u32);
         // The selector verifies a message of magic 0 or 1 by itself, and reads nothing of a batch that is cut off.
-        self.is_intact = !checks_crcs || field::get::<i8>(front.bytes(), field::MAGIC) != MAGIC;
-        if self.is_intact || left > input.total() - self.unread {
+        self.is_intact = !checks_crcs || field::get::<i8>(front, field::MAGIC) != MAGIC;
+        if self.is_intact || !(1..=input.total() - self.unread).contains(&left) {
             self.unread = self.unread.saturating_add(left);
-        } else {
-            self.batch_left = left;
-            self.expected = field::get(front.bytes(), field::CRC);
-            self.sum = 0;
+            return false;
         }
+        self.batch_left = left;
+        self.expected = field::get(front, field::CRC);
+        self.sum = 0;
+        true
     }
 
     fn end_batch(&mut self, reader: &mut PartitionReader) -> Piece {
