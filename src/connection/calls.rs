@@ -50,7 +50,7 @@ pub(super) struct Calls {
     throttle: FieldId,
     /// The correlation id of that response, and the byte offset in its frame that `scan` has reached.
     place: (i32, u32),
-    /// A hash of the id of the cluster that the connection leads to, once `deliver` has asked for it.
+    /// A checksum of the id of the cluster that the connection leads to, once `deliver` has asked for it.
     cluster: Option<u32>,
 }
 

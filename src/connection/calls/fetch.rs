@@ -61,7 +61,6 @@ impl<'t> Fetch<'t> {
         self.end.is_some_and(|end| (0..=offset).contains(&end))
     }
 
-    #[inline(never)]
     pub(in crate::connection) fn submit<const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,

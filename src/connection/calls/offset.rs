@@ -46,10 +46,11 @@ impl OffsetReply {
                 (Next::End, _) => break,
             }
         }
-        // The remedy of this code depends on its field. Other errors lack one, so that they equal `code.into()`.
-        let is_policy = self.code == ErrorCode::PolicyViolation.code();
-        let field = if is_policy { self.code_field } else { FieldId::NONE };
-        ErrorCode::check(self.code).map_err(|code| Error { field, ..code.into() })?;
+        ErrorCode::check(self.code).map_err(|code| match code {
+            // The remedy of this code depends on its field. Other errors lack one, so that they equal `code.into()`.
+            ErrorCode::PolicyViolation => Error { field: self.code_field, ..code.into() },
+            _ => code.into(),
+        })?;
         Ok(Progress::Done(self.offset))
     }
 }

@@ -6,34 +6,34 @@ use crate::api::metadata::MetadataResponse;
 use crate::compose;
 use crate::connection::{BufferedSession, Progress};
 use crate::error::Result;
+use crate::record::ValueSum;
 
 pin!(INIT_PRODUCER_ID, RESPONSE: 1 of InitProducerIdRequest);
 
-/// Hashes the cluster's id in a Metadata response, with FNV-1a.
+/// Computes a checksum of the cluster's id in a Metadata response.
 pub(in crate::connection) struct ClusterReply {
-    hash: u32,
+    id: ValueSum,
     /// `true` while the bytes of the id arrive.
     is_in_id: bool,
 }
 
 impl ClusterReply {
-    pub(in crate::connection) const NEW: Self = Self { hash: 0x811c_9dc5, is_in_id: false };
+    pub(in crate::connection) const NEW: Self =
+        Self { id: ValueSum { len: 0, crc: 0 }, is_in_id: false };
 
-    /// Reads the response, and keeps the hash for the rest of the connection.
+    /// Reads the response, and keeps the checksum for the rest of the connection.
     pub(in crate::connection) fn step<const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,
     ) -> Result<Progress<u32>> {
         loop {
             if self.is_in_id {
-                for byte in kafka.take_payload() {
-                    self.hash = (self.hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193);
-                }
+                self.id.update(kafka.take_payload());
             }
             match kafka.next_field()? {
                 Next::Field(field) => self.is_in_id = field == MetadataResponse::cluster_id,
                 Next::Waiting => return Ok(Progress::Waiting),
-                Next::End => return Ok(Progress::Done(*kafka.calls.cluster.insert(self.hash))),
+                Next::End => return Ok(Progress::Done(*kafka.calls.cluster.insert(self.id.crc))),
             }
         }
     }
@@ -46,7 +46,7 @@ impl OffsetReply {
 }
 
 impl<const N: usize> BufferedSession<'_, N> {
-    /// Returns the hash of the cluster's id, once a [`ClusterReply`] has read it on this connection.
+    /// Returns the checksum of the cluster's id, once a [`ClusterReply`] has read it on this connection.
     pub(in crate::connection) const fn cluster(&self) -> Option<u32> {
         self.calls.cluster
     }

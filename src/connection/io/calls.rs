@@ -3,10 +3,10 @@
 use super::{Result, fetching, producing};
 use crate::api::constants::ListOffsetsTimestamp;
 use crate::connection::calls::{ClusterReply, Fetch, Leader, LeaderSearch, OffsetReply};
-use crate::error::{ErrorCode, ErrorKind, Remedy, SessionFault};
+use crate::error::ErrorCode;
 use crate::record::{PageFeed, PartitionReader, PartitionWriter, Record, RecordFeed, ValueSum};
 #[cfg(doc)]
-use crate::{record::Page, record::StreamedRecord, session::io::Error};
+use crate::{ErrorKind, Remedy, record::Page, record::StreamedRecord, session::io::Error};
 
 /// Defines the calls of a type of connection. `[async]` and `[.await]` are empty for the type that blocks.
 macro_rules! calls {
@@ -154,19 +154,9 @@ macro_rules! calls {
                 for bytes in [self.session.unsent.take_front(usize::MAX), rest] {
                     super::$connection::write_all(&mut self.io, bytes)$($await)*?;
                 }
-                let result = self.exchange_offset(OffsetReply::PRODUCE)$($await)*;
-                let offset = match &result {
-                    Ok(offset) => *offset,
-                    Err(super::Error::Kafka(error)) => match error.kind {
-                        // The broker has the batch, but no longer knows its offset.
-                        ErrorKind::Session(SessionFault::Refused(ErrorCode::DuplicateSequenceNumber)) => -1,
-                        ErrorKind::Session(SessionFault::Refused(code)) if code.remedy() == Remedy::Settle => {
-                            writer.forget_producer();
-                            return result;
-                        }
-                        _ => return result,
-                    },
-                    Err(super::Error::Io(_)) => return result,
+                let offset = match self.exchange_offset(OffsetReply::PRODUCE)$($await)* {
+                    Err(super::Error::Kafka(error)) => writer.handle_error(error)?,
+                    result => result?,
                 };
                 writer.confirm();
                 Ok(offset)

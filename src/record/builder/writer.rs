@@ -1,7 +1,7 @@
 //! Keeps a batch until a broker has stored it.
 
 use super::{BatchBuilder, BatchOptions, seal};
-use crate::error::{BatchFault, Error, ErrorCode, ErrorKind, Result};
+use crate::error::{BatchFault, Error, ErrorCode, ErrorKind, Remedy, Result, SessionFault};
 use crate::record::{Record, hash_key};
 use core::{fmt, mem};
 
@@ -51,7 +51,7 @@ pub struct PartitionWriter<'b> {
 /// A partition in a cluster.
 #[derive(Clone, Copy, PartialEq)]
 struct Log {
-    /// A hash of the cluster's id.
+    /// A checksum of the cluster's id.
     cluster: u32,
     partition: i32,
 }
@@ -156,7 +156,7 @@ impl<'b> PartitionWriter<'b> {
         options.base_sequence = 0;
     }
 
-    pub(crate) const fn forget_producer(&mut self) {
+    const fn forget_producer(&mut self) {
         self.batch.options.producer_id = -1;
     }
 
@@ -172,6 +172,22 @@ impl<'b> PartitionWriter<'b> {
         let batch = self.batch.buffer.get_mut(..self.batch.position).unwrap_or_default();
         seal(&header, batch);
         batch
+    }
+
+    /// Takes the error of an attempt. Returns the offset -1 instead if it means that the log has the batch.
+    pub(crate) const fn handle_error(&mut self, error: Error) -> Result<i64> {
+        match error.kind {
+            ErrorKind::Session(SessionFault::Refused(ErrorCode::DuplicateSequenceNumber)) => {
+                return Ok(-1);
+            }
+            ErrorKind::Session(SessionFault::Refused(code))
+                if matches!(code.remedy(), Remedy::Settle) =>
+            {
+                self.forget_producer()
+            }
+            _ => {}
+        }
+        Err(error)
     }
 
     /// Ends the batch, which the log has.

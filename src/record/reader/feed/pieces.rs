@@ -10,7 +10,6 @@ use crate::record::crc::Crc32c;
 use crate::record::reader::front::Prefix;
 use crate::record::{PartitionReader, field};
 use crate::stream::Chunk;
-use core::mem;
 
 /// The position in the batches of a response.
 pub(super) struct Pieces {
@@ -89,11 +88,7 @@ impl Pieces {
         {
             return self.without_piece();
         }
-        let len = if self.batch_left > room {
-            (self.batch_left - 1) % room.max(1) + 1
-        } else {
-            self.batch_left
-        };
+        let len = (self.batch_left - 1) % room.max(1) + 1;
         let Some(piece) = input.bytes.get(self.unread as usize..(self.unread + len) as usize)
         else {
             return self.without_piece();
@@ -128,19 +123,15 @@ impl Pieces {
 
     /// Looks at the bytes that precede those of the checksum, and leaves them unread. Returns `true` if pieces follow.
     fn begin_batch(&mut self, input: &Chunk<'_>, checks_crcs: bool) -> bool {
-        let joined;
         let front = match input.bytes.first_chunk::<{ field::CRC_FROM }>() {
             Some(front) if self.front.bytes().is_empty() => {
                 self.unread = field::CRC_FROM as u32;
-                front.as_slice()
+                front
             }
             _ => {
                 self.unread = (input.bytes.len() - self.front.fill(input.bytes).len()) as u32;
-                if !self.front.is_full() {
-                    return false;
-                }
-                joined = mem::replace(&mut self.front, Prefix::EMPTY);
-                joined.bytes()
+                let Some(front) = self.front.take_full() else { return false };
+                front
             }
         };
         let length: u32 = field::get(front, field::BATCH_LENGTH);

@@ -54,8 +54,7 @@ impl Feed for RecordFeed<'_> {
         let reader = self.selector.reader_mut();
         // A response that was cut short leaves marks that nothing has confirmed.
         reader.marks.end_batch(false);
-        let most = room.clamp(MIN_BYTES as usize, MAX_BYTES as usize) as u32;
-        let max_bytes = reader.useful_bytes.clamp(MIN_BYTES, most);
+        let max_bytes = (room.min(reader.useful_bytes as usize) as u32).clamp(MIN_BYTES, MAX_BYTES);
         // Growing slowly wastes little while the cause of a lower limit lasts.
         reader.useful_bytes = max_bytes + max_bytes / 8;
         max_bytes
