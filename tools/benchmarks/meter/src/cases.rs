@@ -26,11 +26,12 @@ pub(crate) const CASES: &[Case] = &[
     ("wake/scram", "wake_scram", |image| wakes(image, 1..27)),
     ("call/produce", "call_produce", |image| produce(image, 1)),
     ("call/produce-large", "call_produce_large", upload),
-    ("call/fetch-batches-of-50", "call_fetch", |image| fetch(image, &[], 50)),
-    ("call/fetch-batches-of-1", "call_fetch", |image| fetch(image, &[], 1)),
+    ("call/fetch-batches-of-50", "call_fetch", |image| fetch(image, &[], 50, 4_096)),
+    ("call/fetch-batches-of-1", "call_fetch", |image| fetch(image, &[], 1, 256)),
     ("call/fetch-with-header", "call_fetch", |image| {
-        fetch(image, &[RecordHeader { key: b"unit", value: Some(b"celsius") }], 50)
+        fetch(image, &[RecordHeader { key: b"unit", value: Some(b"celsius") }], 50, 4_096)
     }),
+    ("call/fetch-batches-twice", "call_fetch", |image| fetch(image, &[], 50, 256)),
     ("call/download", "call_download", |image| download_code(image, Compression::None)),
     ("call/download-lz4", UNPACKING, |image| download_code(image, Compression::Lz4)),
     ("call/download-gzip", UNPACKING, |image| download_code(image, Compression::Gzip)),
@@ -132,8 +133,8 @@ fn download(image: &Image, value: &[u8], compression: Compression) -> Count {
     expect_output(image, with_batches(&batch, 1), value, value.len())
 }
 
-/// Fetches 100 readings.
-fn fetch(image: &Image, headers: &[RecordHeader<'_>], per_batch: usize) -> Count {
+/// Fetches 100 readings through a buffer of `incoming` bytes.
+fn fetch(image: &Image, headers: &[RecordHeader<'_>], per_batch: usize, incoming: usize) -> Count {
     const RECORDS: usize = 100;
     let records = Vec::from_iter((0..per_batch as i64).map(|index| Record {
         timestamp: FIRST_TIMESTAMP + index * 1_000,
@@ -142,7 +143,8 @@ fn fetch(image: &Image, headers: &[RecordHeader<'_>], per_batch: usize) -> Count
         headers: headers.into(),
         ..Record::default()
     }));
-    let board = with_batches(&inputs::batch(&records, Compression::None), RECORDS / per_batch);
+    let mut board = with_batches(&inputs::batch(&records, Compression::None), RECORDS / per_batch);
+    board.ram = vec![0; incoming];
     expect_output(image, board, &READING.repeat(RECORDS), RECORDS)
 }
 

@@ -46,8 +46,16 @@ pub fn count_sum(read: impl FnOnce() -> Option<Sum>) -> Option<()> {
 pub fn count_connected<T>(
     work: impl FnOnce(&mut Connection<'_, Socket>) -> Result<T, Error>,
 ) -> Option<T> {
-    let (mut incoming, mut outgoing) = ([0; 256], [0; 256]);
-    let mut kafka = Connection::new(Socket, "boiler-7", &mut incoming, &mut outgoing);
+    count_connected_with(&mut [0; 256], work)
+}
+
+/// Counts the instructions of `work` on a new connection with this incoming buffer.
+pub fn count_connected_with<T>(
+    incoming: &mut [u8],
+    work: impl FnOnce(&mut Connection<'_, Socket>) -> Result<T, Error>,
+) -> Option<T> {
+    let mut outgoing = [0; 256];
+    let mut kafka = Connection::new(Socket, "boiler-7", incoming, &mut outgoing);
     count(|| work(&mut kafka)).ok()
 }
 

@@ -4,7 +4,10 @@
 use crate::guide::{Result, Socket, connected, handle, program, topic};
 use core::hint::black_box;
 use kafka_codec::Connection;
-use kafka_codec::record::{Page, PartitionReader, PartitionWriter, Record, TransactionSlot, ValueSum};
+use kafka_codec::record::{
+    Page, PartitionReader, PartitionWriter, Record, TransactionSlot, ValueSum,
+};
+use kafka_codec::session::io::Fetching;
 
 pub(crate) fn record() -> Record<'static> {
     Record { timestamp: black_box(0), value: Some(size::input()), ..Record::default() }
@@ -33,7 +36,19 @@ pub(crate) fn deliver() {
 }
 
 pub(crate) fn fetch() {
-    connected(read);
+    connected(|kafka| {
+        let (reader, mut buffer) = (&mut PartitionReader::new(0), [0; 256]);
+        read(kafka.fetch(topic(), 0, black_box(reader), &mut buffer))
+    });
+}
+
+#[cfg(feature = "unpack")]
+pub(crate) fn fetch_compressed() {
+    connected(|kafka| {
+        let (reader, mut buffer, mut window) = (&mut PartitionReader::new(0), [0; 256], [0; 512]);
+        let unpacker = &mut kafka_codec::record::Unpacker::new(&mut window);
+        read(kafka.fetch(topic(), 0, black_box(reader), &mut buffer).with_unpacker(unpacker))
+    });
 }
 
 /// Finds the leader, produces, and fetches.
@@ -41,15 +56,17 @@ pub(crate) fn consume() {
     connected(|kafka| {
         black_box(kafka.find_leader(topic(), 0)?);
         black_box(kafka.produce(topic(), 0, [record()])?);
-        read(kafka)
+        let (mut buffer, mut aborted) = ([0; 256], [TransactionSlot::EMPTY; 128]);
+        let reader = &mut PartitionReader::new(0);
+        read(
+            kafka.fetch(topic(), 0, black_box(reader), &mut buffer).with_transactions(&mut aborted),
+        )
     });
 }
 
-fn read(kafka: &mut Connection<'_, Socket>) -> Result<()> {
-    let (mut buffer, mut aborted) = ([0; 256], [TransactionSlot::EMPTY; 128]);
-    let reader = &mut PartitionReader::new(0);
-    let mut records =
-        kafka.fetch(topic(), 0, black_box(reader), &mut buffer).with_transactions(&mut aborted);
+// As a call, this would copy its large argument, which a program's own loop does not.
+#[inline(always)]
+fn read(mut records: Fetching<'_, '_, '_, Socket>) -> Result<()> {
     while let Some(record) = records.next()? {
         handle(record)?;
     }
