@@ -33,6 +33,9 @@ const NO_TIMESTAMP: i64 = -1;
 /// - `deliver` has failed with the remedy [`Settle`](crate::Remedy::Settle), and is called again;
 /// - the broker has forgotten the writer, which by default takes a day from the batch's newest timestamp;
 /// - the program pushes the records again, for example after a reset. The writer is only in RAM.
+///
+/// The writer tells clusters apart by their ids. So never rebuild a cluster with its old id while writers are running: it can give
+/// their producer ids away, and then acknowledge a batch that it drops as a repetition.
 #[doc(alias("producer", "idempotent", "enable.idempotence"))]
 pub struct PartitionWriter<'b> {
     pub(crate) topic: &'b str,
