@@ -5,7 +5,7 @@ use crate::api::init_producer_id::*;
 use crate::api::metadata::MetadataResponse;
 use crate::compose;
 use crate::connection::{BufferedSession, Progress};
-use crate::error::Result;
+use crate::error::{ErrorCode, Result};
 use crate::record::ValueSum;
 
 pin!(INIT_PRODUCER_ID, RESPONSE: 1 of InitProducerIdRequest);
@@ -31,6 +31,12 @@ impl ClusterReply {
                 self.id.update(kafka.take_payload());
             }
             match kafka.next_field()? {
+                // This version has no error code. A broker that fails responds without brokers, and without the cluster's id.
+                Next::Field(field)
+                    if field == MetadataResponse::brokers && kafka.calls.scan.value() == 0 =>
+                {
+                    return Err(ErrorCode::BrokerNotAvailable.into());
+                }
                 Next::Field(field) => self.is_in_id = field == MetadataResponse::cluster_id,
                 Next::Waiting => return Ok(Progress::Waiting),
                 Next::End => return Ok(Progress::Done(*kafka.calls.cluster.insert(self.id.crc))),

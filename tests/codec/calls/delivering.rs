@@ -107,6 +107,17 @@ fn another_cluster_that_has_given_the_id_away_stores_the_records() {
 }
 
 #[test]
+fn a_failed_metadata_request_is_not_taken_for_another_cluster() {
+    let (kafka, writer) =
+        (&mut Broker { cluster_id: "same", ..Broker::new() }.connect(32), &mut writer());
+    leave_in_doubt(kafka, writer, b"a");
+    let working = kafka.restart(Broker { hosts: vec![], ..Broker::new() });
+    assert_eq!(block_on(kafka.deliver(writer)).unwrap_err().remedy(), Remedy::Locate);
+    kafka.restart(working);
+    assert_eq!((block_on(kafka.deliver(writer)), values(kafka)), (Ok(0), "a".into()));
+}
+
+#[test]
 fn a_refused_id_fails_once_and_is_replaced() {
     for code in [45, 47, 49, 59].map(ErrorCode::from_code) {
         let (kafka, writer) = (&mut Broker::new().connect(32), &mut writer());
