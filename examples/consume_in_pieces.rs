@@ -1,9 +1,10 @@
 //! Prints records of partition 0 of a topic, like `read_records`, but in the memory of a device: three buffers of 512 bytes,
-//! 2 KB for aborted transactions, and a window of 64 KB for batches in gzip and LZ4.
+//! 2 KB for aborted transactions, and a window of 64 KB for compressed batches.
 //!
 //!     cargo run --example consume_in_pieces --all-features -- BROKER TOPIC [OFFSET [COUNT]]
 //!
-//! Batches can be larger than the buffers. Only each record has to fit.
+//! Batches can be larger than the buffers. Only each record has to fit, but a batch above the incoming buffer is
+//! fetched several times, so that it is verified first.
 
 mod leader;
 
@@ -42,7 +43,7 @@ fn main() -> Result<(), Box<dyn Error>> {
                     leader::wait(&error);
                     break;
                 }
-                // The device in docs/codec.md also recovers from the other errors.
+                // kafka-sensor and kafka-edge also recover from the other errors.
                 Err(error) => return Err(error.into()),
             }
             left -= 1;

@@ -4,8 +4,7 @@
 //!     cargo run --example firmware_update --all-features -- BROKER TOPIC OFFSET FILE [PUBLIC_KEY]
 //!
 //! It waits for an image of up to 1 MiB from OFFSET on, and marks it for the next boot. Then it saves the whole DFU partition
-//! to FILE, and prints the offset that a device would store. If the partition lacks OFFSET, it takes the newest image. The
-//! topic's batches must not be compressed.
+//! to FILE, and prints the offset that a device would store. If the partition lacks OFFSET, it takes the newest image.
 //!
 //! PUBLIC_KEY is a file with the 32 bytes of an Ed25519 key. With it, only signed images are installed. The header of `update.rs`
 //! shows how to sign one, and what to know before you copy that file.
@@ -86,7 +85,6 @@ async fn install(
                 let reason = match reason {
                     Reason::TooLarge => "it is too large",
                     Reason::Signature => "its signature is missing or wrong",
-                    Reason::Compressed => "its batch is compressed",
                 };
                 eprintln!("skipped an image, since {reason}; next offset {}", reader.next_offset());
             }

@@ -19,6 +19,8 @@
 //!   one. Such a device stays on the previous image until you publish again.
 //! - [`update`] can be cancelled at any await, but some flash drivers must not be cancelled. With those, set the timeout on the
 //!   socket, and not around the call.
+//! - Only an image that is too large or has a wrong signature is skipped. One that cannot be read is an error, and blocks later ones.
+//!   So do not publish images with Snappy or Zstandard, which need a window for the whole image.
 //! - Kafka never sends a batch above ten seconds of the consumer's quota, and throttles each fetch for it instead. So
 //!   `consumer_byte_rate` has to be above a tenth of the largest image.
 
@@ -27,11 +29,14 @@ use embassy_boot::{AlignedBuffer, FirmwareUpdater, FirmwareUpdaterConfig, Firmwa
 use embedded_io_async::{Read, Write};
 use embedded_storage_async::nor_flash::NorFlash;
 use kafka_codec::api::constants::ListOffsetsTimestamp;
-use kafka_codec::record::{Page, PartitionReader};
+use kafka_codec::record::{Page, PartitionReader, Unpacker};
 use kafka_codec::{AsyncConnection, BatchFault, ErrorKind, Remedy, session::io};
 use sha2::{Digest, Sha512};
 
 const PAGE: usize = 256;
+/// This is enough for any image with gzip or LZ4, which some services use for all responses. If yours never compresses, 0 saves
+/// the RAM.
+const WINDOW: usize = 65_536;
 
 /// The place for images, and the conditions for them.
 pub(crate) struct Target<Dfu, State> {
@@ -67,8 +72,6 @@ pub(crate) enum Outcome {
 pub(crate) enum Reason {
     TooLarge,
     Signature,
-    /// The topic or the producer compresses batches.
-    Compressed,
 }
 
 #[derive(Debug)]
@@ -134,24 +137,26 @@ async fn install<T: Read + Write, Dfu: NorFlash, State: NorFlash>(
     // The DFU partition is a sector larger than the active one, so it has room for the signature.
     let max_len = *max_len + if key.is_some() { SIGNATURE_LENGTH } else { 0 };
 
-    let (mut pages, mut updater) = (kafka.download(topic, 0, reader, &mut page.0), None);
+    let (mut window, mut updater) = ([0; WINDOW], None);
+    let mut unpacker = Unpacker::new(&mut window);
+    let mut pages = kafka.download(topic, 0, reader, &mut page.0).with_unpacker(&mut unpacker);
     let outcome = loop {
-        match (pages.next().await, &mut updater) {
+        match (pages.next().await?, &mut updater) {
             // Each image needs a new updater, since a used one skips the erase of the sector that it erased last.
-            (Ok(Some(Page::Begin { len, .. })), _) => {
+            (Some(Page::Begin { len, .. }), _) => {
                 let flash = FirmwareUpdaterConfig { dfu: &mut flash.dfu, state: &mut flash.state };
                 updater = (len <= max_len).then_some(FirmwareUpdater::new(flash, word));
             }
-            (Ok(Some(Page::Bytes { at, bytes, .. })), Some(updater)) => {
+            (Some(Page::Bytes { at, bytes, .. }), Some(updater)) => {
                 // Flash takes only whole words, and the last page can end within one.
                 let words = &mut padded.0[..bytes.len().next_multiple_of(Dfu::WRITE_SIZE)];
                 words.fill(0xff);
                 words[..bytes.len()].copy_from_slice(bytes);
                 updater.write_firmware(at, words).await?;
             }
-            (Ok(Some(Page::Verified { len: 0, .. }) | None), _) => break Outcome::Nothing,
-            (Ok(Some(Page::Verified { .. })), None) => break Outcome::Skipped(Reason::TooLarge),
-            (Ok(Some(Page::Verified { len, .. })), Some(updater)) => {
+            (Some(Page::Verified { len: 0, .. }) | None, _) => break Outcome::Nothing,
+            (Some(Page::Verified { .. }), None) => break Outcome::Skipped(Reason::TooLarge),
+            (Some(Page::Verified { len, .. }), Some(updater)) => {
                 if let Some(key) = key
                     && !is_signed(updater, len, key, &mut padded.0).await?
                 {
@@ -160,14 +165,7 @@ async fn install<T: Read + Write, Dfu: NorFlash, State: NorFlash>(
                 updater.mark_updated().await?;
                 break Outcome::Marked;
             }
-            (Ok(Some(_)), _) => {}
-            (Err(io::Error::Kafka(error)), _)
-                if matches!(error.kind, ErrorKind::CompressedBatch { .. }) =>
-            {
-                pages.skip_batch();
-                return Ok(Outcome::Skipped(Reason::Compressed));
-            }
-            (Err(error), _) => return Err(error.into()),
+            (Some(_), _) => {}
         }
     };
     pages.finish();

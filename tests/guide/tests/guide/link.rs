@@ -19,6 +19,8 @@ pub(crate) struct Link {
     pub(crate) start: i64,
     /// The number of bytes of records that can still be fetched. A response with more is emptied and throttled.
     pub(crate) quota: Option<usize>,
+    /// The number of responses that lack the record at this offset, as they do while a broker waits for tiered storage.
+    pub(crate) remote: Option<(i64, usize)>,
     /// The number of bytes that can be read before this error.
     pub(crate) fault: Option<(usize, ErrorKind)>,
 }
@@ -69,10 +71,20 @@ impl Link {
                         bytes.extend(batch);
                     }
                 }
+                if let Some((offset, left @ 1..)) = &mut self.remote
+                    && *offset == wanted.fetch_offset
+                {
+                    *left -= 1;
+                    bytes.clear();
+                }
                 let (records, aborted_transactions) =
                     (Some(Records(&bytes)), Some(self.aborted[..].into()));
-                let mut partitions =
-                    [PartitionData { records, aborted_transactions, ..Default::default() }];
+                let mut partitions = [PartitionData {
+                    high_watermark: self.end(),
+                    records,
+                    aborted_transactions,
+                    ..Default::default()
+                }];
                 if !(self.start..=self.end()).contains(&wanted.fetch_offset) {
                     partitions[0].error_code = ErrorCode::OffsetOutOfRange.code();
                 }

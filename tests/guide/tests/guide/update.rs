@@ -13,7 +13,7 @@ use embedded_io::ErrorKind;
 use example::{Error, Outcome, Reason, Target, update};
 use flash::Flash;
 use kafka_codec::record::{Compression, PartitionReader, RecordBatch};
-use kafka_codec::{AsyncConnection, session::io};
+use kafka_codec::{AsyncConnection, Remedy, session::io};
 use sha2::{Digest, Sha512};
 use std::{fs, process::Command};
 
@@ -232,12 +232,46 @@ fn the_search_for_the_newest_image_ends_under_a_quota_of_one_image() {
 }
 
 #[test]
-fn a_compressed_image_blocks_no_later_one() {
-    let mut link = Link::default().committed(&[&image(100)]).committed(&[&image(200)]);
-    let (plain, packed) = (&mut link.batches[0].1, &mut [0; 1_000]);
-    let len = RecordBatch::decode(plain).unwrap().compress_into(Compression::Gzip, packed).unwrap();
-    *plain = packed[..len].to_vec();
+fn an_empty_response_does_not_lead_to_an_older_image() {
+    let mut link =
+        [100, 200, 300].iter().fold(Link::default(), |link, len| link.committed(&[&image(*len)]));
+    link.start = 1;
+    link.remote = Some((2, 15));
     let mut device = Device::new(&link, 4_096);
-    assert_eq!(block_on(device.update()).unwrap(), Outcome::Skipped(Reason::Compressed));
-    device.installs(&image(200));
+    let result = block_on(device.update());
+    assert!(
+        matches!(result, Err(Error::Kafka(error)) if error.remedy() == Remedy::Wait),
+        "{result:?}"
+    );
+    device.installs(&image(300));
+}
+
+fn compressed(image: &[u8], codec: Compression) -> Link {
+    let mut link = Link::default().committed(&[image]);
+    let (plain, packed) = (&mut link.batches[0].1, &mut vec![0; 2 * image.len() + 1_000]);
+    let len = RecordBatch::decode(plain).unwrap().compress_into(codec, packed).unwrap();
+    *plain = packed[..len].to_vec();
+    link
+}
+
+#[test]
+fn a_compressed_image_is_installed() {
+    use Compression::*;
+    for (codec, repeats) in [(Gzip, 10), (Lz4, 10), (Snappy, 1), (Zstd, 1)] {
+        let image = image(30_000).repeat(repeats);
+        Device::new(&compressed(&image, codec), 1 << 19).installs(&image);
+    }
+}
+
+#[test]
+fn an_image_that_cannot_be_decompressed_is_not_skipped() {
+    for (codec, len) in [(Compression::Snappy, 40_000), (Compression::Zstd, 100_000)] {
+        let mut device = Device::new(&compressed(&image(len), codec), 1 << 19);
+        let result = block_on(device.update());
+        assert!(
+            matches!(result, Err(Error::Kafka(error)) if error.remedy() == Remedy::GiveUp),
+            "{result:?}"
+        );
+        assert_eq!((device.reader.next_offset(), device.is_marked()), (0, false));
+    }
 }
