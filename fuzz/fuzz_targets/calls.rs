@@ -11,9 +11,10 @@ mod choices;
 use choices::Choices;
 use embassy_futures::yield_now;
 use embedded_io_async::{ErrorType, Read, Write};
-use kafka_codec::api::{fetch::*, list_offsets::*, metadata::*, produce::*};
+use kafka_codec::api::{fetch::*, init_producer_id::*, list_offsets::*, metadata::*, produce::*};
 use kafka_codec::record::{
-    BatchOptions, Page, PartitionReader, Record, StreamedRecord, ValueSum, encode_batch,
+    BatchOptions, Page, PartitionReader, PartitionWriter, Record, StreamedRecord, ValueSum,
+    encode_batch,
 };
 use kafka_codec::session::io;
 use kafka_codec::{ApiKey, AsyncConnection, Message, Records, frame};
@@ -74,7 +75,7 @@ async fn call(kafka: &mut Kafka<'_, '_>, choices: &Choices) -> io::Result<bool, 
     let record = Record { value: Some(VALUES[1]), ..Record::default() };
     let (mut reader, mut buffer) = (PartitionReader::new(0), [0; 100]);
     let mut values = Vec::<u8>::new();
-    Ok(match choices.within(0..6) {
+    Ok(match choices.within(0..7) {
         0 => i64::from(kafka.find_leader("t", 0).await?.port) == kafka.io_mut().responses,
         1 => kafka.produce("t", 0, [record]).await? == kafka.io_mut().responses,
         2 => {
@@ -93,6 +94,12 @@ async fn call(kafka: &mut Kafka<'_, '_>, choices: &Choices) -> io::Result<bool, 
                 }
             }
             values == VALUES.concat()
+        }
+        5 => {
+            let mut batch = [0; 200];
+            let mut writer = PartitionWriter::new("t", 0, &mut batch).without_clock();
+            writer.push(record)?;
+            kafka.deliver(&mut writer).await? == kafka.io_mut().responses
         }
         _ => {
             let mut pages = kafka.download("t", 0, &mut reader, &mut buffer[..16]);
@@ -188,6 +195,10 @@ fn response_body(api: ApiKey, version: i16, number: i64) -> Vec<u8> {
             ..Default::default()
         }
         .encode(version, &mut body),
+        ApiKey::INIT_PRODUCER_ID => {
+            InitProducerIdResponse { producer_id: number, ..Default::default() }
+                .encode(version, &mut body)
+        }
         ApiKey::LIST_OFFSETS => ListOffsetsResponse {
             topics: one!(ListOffsetsTopicResponse {
                 partitions: one!(ListOffsetsPartitionResponse { offset: number })

@@ -19,9 +19,10 @@ const LIMIT: usize = 1 << 16;
 fuzz_target!(|input: &[u8]| {
     let [kind, count, rest @ ..] = input else { return };
     let Some((sizes, body)) = take(rest) else { return };
-    let mut codec = if kind % 2 == 0 { Compression::Gzip } else { Compression::Lz4 };
+    let mut codec = [Compression::Gzip, Compression::Lz4, Compression::Snappy, Compression::Zstd]
+        [usize::from(kind % 4)];
     let mut packed = vec![0; 2 * body.len() + 100];
-    let body = match kind / 2 % 2 {
+    let body = match kind / 4 % 2 {
         0 => body,
         _ => {
             let len = codec.compress(body, &mut packed).expect("room");
@@ -80,7 +81,8 @@ fn in_pieces(partition: &PartitionData<'_>, sizes: &[u8]) -> (Vec<Owned>, Option
     let mut body = vec![0; response.encoded_len(VERSION).expect("a size")];
     response.encode(VERSION, &mut body).expect("room");
 
-    let (mut buffer, mut window) = (vec![0xa5; LIMIT], vec![0xa5; LIMIT]);
+    // Snappy and Zstandard also keep the compressed bytes in the window.
+    let (mut buffer, mut window) = (vec![0xa5; LIMIT], vec![0xa5; LIMIT + body.len()]);
     let (mut reader, mut unpacker) = (PartitionReader::new(0), Unpacker::new(&mut window));
     let mut records = reader.stream(&mut buffer).with_unpacker(&mut unpacker);
     let mut decoder = Decoder::new(&FetchResponse::SCHEMA, VERSION, body.len()).expect("a message");
