@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the device of docs/codec.md on embassy-net in QEMU, while a real broker is killed and restarted, and then frozen. Fails
-# unless the device obeys each command once and in order, and each offset that it gets holds its reading.
+# Runs `send` of docs/codec.md on embassy-net in QEMU, while a real broker is killed and restarted, and then frozen. Fails unless
+# each reading is stored once, at the offset that the device gets.
 #
 # Needs qemu-system-arm, kcat, a JDK, Maven, and nightly Rust with rust-src and clippy. `./check.sh tutorial` installs them.
 set -euo pipefail
@@ -18,7 +18,7 @@ clean_up() {
 }
 trap clean_up EXIT
 
-awk '/^## / { is_device = /A whole device/ } /^```/ { is_code = !is_code; next } is_device && is_code' \
+awk '/^## / { is_device = /Retry without duplicates/ } /^```/ { is_code = !is_code; next } is_device && is_code' \
     ../../docs/codec.md >"$dir/device.rs"
 for command in clippy build; do
     # This image logs without defmt, so it has no linker script for that.
@@ -29,9 +29,7 @@ done
 addresses=$("$cluster" start 4.4.0 "$dir/cluster" num.partitions=7 log.message.timestamp.type=LogAppendTime)
 broker=${addresses%% *}
 cd "$dir"
-send() { kcat -b "$broker" -P -t commands -p 0; }
-# These create the topics.
-seq 1 10 | send
+# This creates the topic.
 kcat -b "$broker" -L -t readings >/dev/null
 
 # Packets to 127.0.0.1 leave the emulated network, and reach this machine.
@@ -58,20 +56,18 @@ kill -KILL "$(cat cluster/1/pid)"
 await 4 waiting
 "$cluster" restart "$dir/cluster" 1 >/dev/null
 await 20 delivered
-{ seq 11 15; head -c 50000 /dev/zero | tr '\0' x; echo; seq 16 20; } | send
 
-# The connections stay open, so only the sockets' timeout ends the device's wait.
+# The connections stay open, so only the board's timer ends the device's wait.
 kill -STOP "$(cat cluster/1/pid)"
-await 2 waiting
+await 1 waiting
 kill -CONT "$(cat cluster/1/pid)"
 await 20 delivered
-seq 21 30 | send
-for _ in {1..300}; do ! grep -qx 'obeyed 30' log || break; sleep 0.1; done
 kill "$device"
 wait "$device" || true
 
-diff <(seq -f 'obeyed %g' 1 15; echo 'skipped 15'; seq -f 'obeyed %g' 16 30) <(grep -E '^(obeyed|skipped)' log)
-kcat -b "$broker" -C -t readings -e -q -f 'delivered %p %o %s\n' >stored
+kcat -b "$broker" -C -t readings -e -q -f 'delivered %o %s\n' >stored
+# Each reading has the offset of its number, so none is missing or repeated.
+awk '$2 != NR - 1 || $3 != $2 { print "tutorial.sh: the log has " $0 " in line " NR; exit 1 }' stored
 # The last line of the log can be cut.
 if head -n -1 log | grep ^delivered | grep -vxFf stored; then
     echo "tutorial.sh: these readings are not where the device was told" >&2
@@ -80,4 +76,4 @@ fi
 # A stock producer chooses the same partition for the key.
 echo 'boiler-7:other' | kcat -b "$broker" -P -t readings -K: -X partitioner=murmur2
 [ "$(kcat -b "$broker" -C -t readings -e -q -f '%p\n' | sort -u | wc -l)" = 1 ]
-echo "The device has delivered $(grep -c ^delivered log) readings, as $(wc -l <stored) records, and obeyed 30 commands."
+echo "The device has delivered $(grep -c ^delivered log) readings, each once."

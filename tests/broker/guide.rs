@@ -21,7 +21,7 @@ fn the_guide_works_with_each_mechanism() {
         Topic::create(&topic, &[1], &[]);
         let password = if mechanism == "OAUTHBEARER" { &token } else { "alice-secret" };
         let printed = guide(&[&broker, &topic, mechanism, "alice", password]);
-        assert_eq!(printed, "reading\npicture\n".repeat(2));
+        assert_eq!(printed, "reading\nonce\npicture\n".repeat(2));
     }
 }
 
@@ -43,7 +43,7 @@ fn records_around_nine_aborted_transactions_arrive() {
     job.into_iter().for_each(|task| task.end(topic, false));
     begin(topic, "survivor", "after").end(topic, true);
 
-    assert_eq!(guide(&[broker, name]), "before\nduring\nafter\nreading\npicture\n".repeat(2));
+    assert_eq!(guide(&[broker, name]), "before\nduring\nafter\nreading\nonce\npicture\n".repeat(2));
     for consumer in ["read_records", "consume_in_pieces"] {
         assert_eq!(
             example(consumer, broker, &[name, "0", "3"], ""),

@@ -1,105 +1,130 @@
-//! The device of the codec's tutorial, on embassy-net. tutorial.sh runs it.
+//! The program "Retry without duplicates" of the codec's tutorial, on embassy-net. tutorial.sh runs it.
 //!
-//! Its argument is the port of a broker on the host. It takes a reading every 100 ms, and keeps its offset in RAM.
+//! Its argument is the port of a broker on the host. It takes a reading 100 ms after it has delivered the last.
 #![no_std]
 #![no_main]
 
-// Paste the tutorial's device here.
+// Paste the tutorial's program here.
 mod tutorial {
     include!(env!("TUTORIAL_DEVICE"));
 }
 
-use core::cell::Cell;
 use embassy_executor::Spawner;
-use embassy_futures::select::{Either, select};
-use embassy_net::dns::DnsSocket;
-use embassy_net::tcp::client::{TcpClient, TcpClientState, TcpConnection};
-use embassy_net::{Config, StackResources, tcp};
-use embassy_time::{Duration, Instant, Timer};
-use embedded_nal_async::{AddrType, Dns, TcpConnect};
-use kafka_codec::api::constants::ListOffsetsTimestamp;
-use kafka_codec::record::Record;
+use embassy_net::dns::DnsQueryType;
+use embassy_net::tcp::TcpSocket;
+use embassy_net::{Config, Stack, StackResources};
+use embassy_time::{Duration, Timer, with_timeout};
+use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
+use kafka_codec::record::{PartitionWriter, Record};
 use kafka_codec::session::{Leader, io::Error};
 use semihosting::{experimental::env::args, println, process};
 use static_cell::ConstStaticCell;
-use tutorial::{Board, Job, TIMEOUT_MS, run};
+use tutorial::{Network, send};
 
-/// Each job has one socket at a time.
-const SOCKETS: usize = 2;
+const KEY: &[u8] = b"boiler-7";
+/// The time of silence after which an operation fails. A broker can take 10 s to respond.
+const TIMEOUT: Duration = Duration::from_secs(30);
 // A larger buffer lets smoltcp send packets that a path with an MTU of 1,280 drops, and repeat them for ever.
 const TCP_OUT: usize = 1_240;
 const TCP_IN: usize = 2_048;
 
-struct Device<'d> {
-    tcp: &'d TcpClient<'d, SOCKETS, TCP_OUT, TCP_IN>,
-    dns: DnsSocket<'d>,
+struct Board<'d> {
+    network: Stack<'d>,
+    socket: TcpSocket<'d>,
     bootstrap: (&'d str, u16),
-    /// The number of readings that have been delivered.
-    delivered: Cell<u32>,
-    saved_offset: Cell<i64>,
 }
 
-impl Board for Device<'_> {
-    type Error = tcp::Error;
-    type Network = ();
+impl<'d> Network for Board<'d> {
+    type Error = ErrorKind;
     type Socket<'a>
-        = TcpConnection<'a, SOCKETS, TCP_OUT, TCP_IN>
+        = Timed<&'a mut TcpSocket<'d>>
     where
         Self: 'a;
 
     async fn connect<'a>(
-        &'a self,
-        (): &'a mut (),
+        &'a mut self,
         leader: Option<&'a Leader>,
-    ) -> Result<Self::Socket<'a>, Error<tcp::Error>> {
+    ) -> Result<Self::Socket<'a>, Error<ErrorKind>> {
+        self.hang_up().await;
         let (host, port) = leader.map_or(self.bootstrap, |leader| (&leader.host, leader.port));
-        let address = self.dns.get_host_by_name(host, AddrType::IPv4).await;
-        let address = address.or(Err(Error::Io(tcp::Error::ConnectionReset)))?;
-        self.tcp.connect((address, port).into()).await.map_err(Error::Io)
+        let addresses = self.network.dns_query(host, DnsQueryType::A).await.unwrap_or_default();
+        let address = *addresses.first().ok_or(Error::Io(ErrorKind::AddrNotAvailable))?;
+        timed(self.socket.connect((address, port))).await.map_err(Error::Io)?;
+        Ok(Timed(&mut self.socket))
     }
 
-    async fn log_and_sleep(&self, error: Error<tcp::Error>, time_ms: u32) {
-        println!("waiting {time_ms} ms after: {error}");
+    async fn log_and_sleep(&mut self, error: Option<Error<ErrorKind>>, time_ms: u32) {
+        if let Some(error) = error {
+            println!("waiting {time_ms} ms after: {error}");
+        }
+        self.hang_up().await;
         Timer::after_millis(time_ms.into()).await;
     }
+}
 
+impl Board<'_> {
+    /// Ends the connection. A socket that is only dropped tells the broker nothing, which then keeps it for 10 minutes.
+    async fn hang_up(&mut self) {
+        self.socket.abort();
+        _ = timed(self.socket.flush()).await;
+    }
+}
+
+/// A socket whose operations time out. smoltcp's timeout also aborts an idle socket today, but promises that only for
+/// unacknowledged data, and the system of a frozen broker still acknowledges.
+struct Timed<S>(S);
+
+async fn timed<T, E: embedded_io_async::Error>(
+    operation: impl Future<Output = Result<T, E>>,
+) -> Result<T, ErrorKind> {
+    with_timeout(TIMEOUT, operation)
+        .await
+        .or(Err(ErrorKind::TimedOut))?
+        .map_err(|error| error.kind())
+}
+
+impl<S> ErrorType for Timed<S> {
+    type Error = ErrorKind;
+}
+
+impl<S: Read> Read for Timed<S> {
+    async fn read(&mut self, buffer: &mut [u8]) -> Result<usize, ErrorKind> {
+        timed(self.0.read(buffer)).await
+    }
+}
+
+impl<S: Write> Write for Timed<S> {
+    async fn write(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
+        timed(self.0.write(bytes)).await
+    }
+
+    async fn flush(&mut self) -> Result<(), ErrorKind> {
+        timed(self.0.flush()).await
+    }
+}
+
+async fn report(board: &mut Board<'_>) -> Result<(), Error<ErrorKind>> {
     // This board has no clock, so the topic needs `LogAppendTime`.
-    fn timestamp(&self) -> i64 {
-        -1
+    let mut buffer = [0; 128];
+    let mut writer = PartitionWriter::for_key("readings", KEY, &mut buffer).without_clock();
+    for number in 0..u32::MAX {
+        let text = heapless::format!(10; "{number}").unwrap_or_default();
+        writer.push(Record {
+            timestamp: -1,
+            key: Some(KEY),
+            value: Some(text.as_bytes()),
+            ..Record::default()
+        })?;
+        println!("delivered {} {number}", send(board, &mut writer).await?);
+        Timer::after_millis(100).await;
     }
-
-    async fn reading(&self) -> impl AsRef<[u8]> {
-        let number = self.delivered.get();
-        Timer::at(Instant::from_millis(100 * u64::from(number))).await;
-        heapless::format!(10; "{number}").unwrap_or_default()
-    }
-
-    async fn delivered(&self, partition: i32, offset: i64) {
-        println!("delivered {partition} {offset} {}", self.delivered.get());
-        self.delivered.update(|count| count + 1);
-    }
-
-    async fn obey(&self, command: Record<'_>) {
-        println!("obeyed {}", command.value.unwrap_or_default().escape_ascii());
-    }
-
-    fn report_too_large(&self, offset: i64) {
-        println!("skipped {offset}");
-    }
-
-    fn saved_offset(&self) -> i64 {
-        self.saved_offset.get()
-    }
-
-    async fn save_offset(&self, offset: i64) {
-        self.saved_offset.set(offset);
-    }
+    Ok(())
 }
 
 #[embassy_executor::main]
 async fn main(spawner: Spawner) {
-    // DHCP and DNS take a socket each.
-    static RESOURCES: ConstStaticCell<StackResources<{ SOCKETS + 2 }>> =
+    // TCP, DHCP and DNS take a socket each.
+    static RESOURCES: ConstStaticCell<StackResources<3>> =
         ConstStaticCell::new(StackResources::new());
     let (ethernet, mut seed) = (qemu_board::start_hardware(), [0; 8]);
     qemu_board::fill_random(&mut seed);
@@ -109,19 +134,12 @@ async fn main(spawner: Spawner) {
     spawner.spawn(qemu_board::run_network(runner).unwrap());
     network.wait_config_up().await;
 
-    let buffers = TcpClientState::new();
-    let mut tcp = TcpClient::new(network, &buffers);
-    tcp.set_timeout(Some(Duration::from_millis(TIMEOUT_MS)));
+    let (mut incoming, mut outgoing) = ([0; TCP_IN], [0; TCP_OUT]);
+    let socket = TcpSocket::new(network, &mut incoming, &mut outgoing);
     let port = (&args::<16>().unwrap()).next().unwrap().unwrap().parse().unwrap();
-    let device = Device {
-        tcp: &tcp,
-        dns: DnsSocket::new(network),
-        bootstrap: ("127.0.0.1", port),
-        delivered: Cell::new(0),
-        saved_offset: Cell::new(ListOffsetsTimestamp::EARLIEST),
-    };
-    let jobs = select(run(&device, (), Job::SendReadings), run(&device, (), Job::ObeyCommands));
-    let (Either::First(error) | Either::Second(error)) = jobs.await;
-    println!("gave up after: {error}");
+    if let Err(error) = report(&mut Board { network, socket, bootstrap: ("127.0.0.1", port) }).await
+    {
+        println!("gave up after: {error}");
+    }
     process::exit(1)
 }

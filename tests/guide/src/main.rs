@@ -1,15 +1,15 @@
 //! Makes each call of a connection on partition 0 of a topic, for the tests with simulated and real brokers.
 //!
-//! It appends one record whole, and one in chunks. Then it prints the committed values from the first offset to the end, first
+//! It appends one record whole, one with a producer id, and one in chunks. Then it prints the committed values from the first offset to the end, first
 //! from `fetch` and then from `download`.
 
-use kafka_codec::Connection;
 use kafka_codec::api::constants::ListOffsetsTimestamp;
 use kafka_codec::record::{
-    Page, PartitionReader, Record, StreamedRecord, TransactionSlot, ValueSum,
+    Page, PartitionReader, PartitionWriter, Record, StreamedRecord, TransactionSlot, ValueSum,
 };
 use kafka_codec::session::io::StdStream;
 use kafka_codec::session::sasl::{OauthBearer, Plain, Scram, Sha256, Sha512};
+use kafka_codec::{Connection, Remedy};
 use std::net::TcpStream;
 
 type Error = Box<dyn std::error::Error>;
@@ -29,6 +29,15 @@ fn main() -> Result<(), Error> {
     let timestamp = std::time::UNIX_EPOCH.elapsed()?.as_millis() as i64;
     let record = Record { timestamp, value: Some(b"reading"), ..Record::default() };
     kafka.produce(topic, 0, [record])?;
+    let mut writer = PartitionWriter::new(topic, 0, buffer);
+    writer.push(Record { value: Some(b"once"), ..record })?;
+    // A broker that has just started has no producer ids yet.
+    while let Err(error) = kafka.deliver(&mut writer) {
+        if error.remedy() != Remedy::Wait {
+            return Err(error.into());
+        }
+        std::thread::sleep(std::time::Duration::from_millis(100));
+    }
     let mut sum = ValueSum::default();
     sum.update(b"picture");
     let mut large = kafka.produce_large(topic, 0, record, sum)?;

@@ -3,9 +3,9 @@
 #[path = "../../../../edge/tests/host/broker.rs"]
 #[allow(dead_code, reason = "the client's tests use the rest")]
 mod broker;
-mod device;
 mod link;
 mod readme;
+mod retry;
 mod services;
 mod simulated;
 mod steps;

@@ -60,7 +60,7 @@ fn the_calls_work_on_each_service_with_each_mechanism() {
             let printed =
                 run(GUIDE.as_ref(), &[&[&*broker.address], &arguments[..]].concat(), Stdio::null());
             assert!(broker.cluster(has_timestamps));
-            assert_eq!(printed, "reading\npicture\n".repeat(2));
+            assert_eq!(printed, "reading\nonce\npicture\n".repeat(2));
         }
     }
 }

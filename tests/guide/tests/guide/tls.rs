@@ -1,14 +1,14 @@
 //! The tutorial's TLS, as it is printed, with rustls before kafka-sim. Once a write or flush of a socket has not finished,
 //! `embedded-tls` would seal the next record with the same nonce, so the socket must get none.
 
+use crate::retry::TIMEOUT;
 use crate::simulated::{Socket, World};
 use crate::tutorial::connect::{connect, encrypt};
-use crate::tutorial::run::{Board, Job, TIMEOUT_MS, run};
+use crate::tutorial::send::{Network, send};
 use crate::tutorial::write::write;
-use embassy_futures::select::{Either3, select3};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use kafka_codec::Remedy;
-use kafka_codec::record::Record;
+use kafka_codec::record::{PartitionWriter, Record};
 use kafka_codec::session::{Leader, io::Error};
 use kafka_edge::tls::{Connection, MAX_RECORD_LEN, Settings};
 use kafka_edge::{Cause, Connect, Tls, TlsFault};
@@ -16,7 +16,7 @@ use kafka_sim::Cluster;
 use rand_core::OsRng;
 use rustls::pki_types::{PrivateKeyDer, pem::PemObject};
 use rustls::{ServerConfig, ServerConnection};
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::io::{Read as _, Write as _};
 use std::process::Command;
 use std::sync::Arc;
@@ -68,7 +68,7 @@ impl<'s> Connect for &'s Site {
         Self: 'a;
 
     async fn connect(&mut self, _: &str, port: u16) -> Result<Proxy<'s>, ErrorKind> {
-        let timeout = Duration::from_millis(TIMEOUT_MS);
+        let timeout = TIMEOUT;
         let broker = self.world.connect(&format!("{HOST}:{port}"), timeout).unwrap();
         let tls = ServerConnection::new(self.config.clone()).unwrap();
         Ok(Proxy { site: self, tls, broker, is_counted: false, has_failed: false })
@@ -179,85 +179,44 @@ fn the_certificate_of_the_broker_is_verified() {
 
 struct Device<'s> {
     site: &'s Site,
-    delivered: Cell<u8>,
-    obeyed: RefCell<Vec<i64>>,
-    errors: Cell<usize>,
+    tls: Tls<'s, &'s Site, OsRng, Settings<'s>>,
+    errors: usize,
 }
 
-impl<'s> Board for Device<'s> {
+impl<'s> Network for Device<'s> {
     type Error = Cause;
-    type Network = Tls<'s, &'s Site, OsRng, Settings<'s>>;
     type Socket<'a>
         = Connection<'a, Proxy<'s>>
     where
         Self: 'a;
 
     async fn connect<'a>(
-        &'a self,
-        tls: &'a mut Self::Network,
+        &'a mut self,
         leader: Option<&'a Leader>,
     ) -> Result<Self::Socket<'a>, Error<Cause>> {
         let (host, port) = leader.map_or((HOST, PORT), |leader| (&leader.host, leader.port));
-        connect(tls, host, port, unix_ms(), "alice", "secret").await
+        connect(&mut self.tls, host, port, unix_ms(), "alice", "secret").await
     }
 
-    async fn log_and_sleep(&self, _: Error<Cause>, time_ms: u32) {
-        self.errors.update(|count| count + 1);
+    async fn log_and_sleep(&mut self, error: Option<Error<Cause>>, time_ms: u32) {
+        self.errors += usize::from(error.is_some());
         self.site.world.sleep(time_ms.into()).await;
     }
-
-    fn timestamp(&self) -> i64 {
-        self.site.world.cluster.timestamp()
-    }
-
-    async fn reading(&self) -> impl AsRef<[u8]> {
-        self.site.world.sleep(1_000).await;
-        [self.delivered.get()]
-    }
-
-    async fn delivered(&self, _: i32, _: i64) {
-        self.delivered.update(|count| count + 1);
-    }
-
-    async fn obey(&self, command: Record<'_>) {
-        self.obeyed.borrow_mut().push(command.offset);
-    }
-
-    fn report_too_large(&self, offset: i64) {
-        panic!("{offset}");
-    }
-
-    fn saved_offset(&self) -> i64 {
-        0
-    }
-
-    async fn save_offset(&self, _: i64) {}
 }
 
 #[test]
-fn the_device_connects_again_after_an_interrupted_write() {
-    let site = &Site::new();
-    let (world, roots) = (&site.world, [&site.root[..]]);
-    let mut buffers = [([0; MAX_RECORD_LEN], [0; 1_024]); 2];
-    let [first, second] =
-        buffers.each_mut().map(|each| encrypt(site, &roots, OsRng, each).unwrap());
-    let (delivered, obeyed, errors) = Default::default();
-    let device = &Device { site, delivered, obeyed, errors };
-    let faults = async {
-        // The first one hits a login, and the others hit the calls.
-        for calls in [2, 0, 1] {
-            site.fault.set(Some((calls, Some(ErrorKind::Interrupted))));
-            world.cluster.append("commands", 0, None, b"do it");
-            let before = device.delivered.get();
-            world.sleep(15_000).await;
-            assert!(device.delivered.get() > before);
-        }
-    };
-    let jobs = select3(
-        run(device, first, Job::SendReadings),
-        run(device, second, Job::ObeyCommands),
-        faults,
-    );
-    assert!(matches!(world.run(HOUR, jobs), Some(Either3::Third(()))));
-    assert_eq!((device.errors.get(), device.obeyed.take()), (3, vec![0, 1, 2]));
+fn send_connects_again_after_an_interrupted_write() {
+    let (site, buffer) = (&Site::new(), &mut [0; 100]);
+    let (roots, mut buffers) = ([&site.root[..]], ([0; MAX_RECORD_LEN], [0; 1_024]));
+    let tls = encrypt(site, &roots, OsRng, &mut buffers).unwrap();
+    let (mut device, mut writer) =
+        (Device { site, tls, errors: 0 }, PartitionWriter::new("readings", 0, buffer));
+    // Each connection has a handshake, a login and its calls.
+    for calls in (0..18).step_by(3) {
+        site.fault.set(Some((calls, Some(ErrorKind::Interrupted))));
+        let (timestamp, before) = (site.world.cluster.timestamp(), device.errors);
+        writer.push(Record { timestamp, ..Record::default() }).unwrap();
+        let offset = site.world.run(HOUR, send(&mut device, &mut writer));
+        assert_eq!((offset, device.errors), (Some(Ok(before as i64)), before + 1), "{calls}");
+    }
 }
