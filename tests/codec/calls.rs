@@ -19,6 +19,7 @@ mod leaders;
 mod quotas;
 mod resources;
 mod responses;
+mod stock_clients;
 mod writing;
 
 use broker::Broker;
