@@ -19,6 +19,7 @@
 
 #[path = "../codec/server/batches.rs"]
 mod batches;
+mod calls;
 mod clients;
 mod compaction;
 mod constructors;
