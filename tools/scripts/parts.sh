@@ -64,10 +64,11 @@ part_style() {
     rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
     git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
     ruff check -q --no-cache firmware/qemu tools/conformance/clients/{gateway,server}
-    ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,clients/gateway/trials} tools/released firmware/gateway/tests
-    test -z "$(gofmt -l tools/conformance/{tls,other-brokers,clients/franz-go/gateway,clients/gateway})"
+    ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,clients/commands,clients/gateway/trials} tools/released firmware/gateway/tests
+    test -z "$(gofmt -l tools/conformance/{tls,other-brokers,clients/commands,clients/franz-go/gateway,clients/gateway})"
     go vet tools/conformance/tls/front.go
     go vet -C tools/conformance/other-brokers/kfake .
+    go vet -C tools/conformance/clients/commands ./...
     go vet -C tools/conformance/clients/franz-go ./gateway
     go vet -C tools/conformance/clients/gateway/trials/programs ./...
     find edge-c sensor-c firmware/modem -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h ! -name kafka_sensor.h \

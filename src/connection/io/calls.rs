@@ -112,7 +112,7 @@ macro_rules! calls {
             ///
             /// The first call on a connection asks for the cluster's id, and the first for a writer takes a producer id. Each of these
             /// takes a round trip. The broker waits up to 10 seconds for the replicas, so a timeout has to be longer. The outgoing
-            /// buffer needs no room for the batch.
+            /// buffer needs no room for the batch. One that does not fit takes two writes, so turn Nagle's algorithm off for it.
             ///
             /// # Errors
             /// - [`ErrorKind::Throttled`], the broker's error code, and the errors of the transport.
