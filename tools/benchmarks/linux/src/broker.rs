@@ -6,6 +6,7 @@ use crate::records;
 use rdkafka::admin::{AdminClient, AdminOptions, NewTopic, TopicReplication};
 use rdkafka::client::DefaultClientContext;
 use rdkafka::consumer::{BaseConsumer, Consumer};
+use rdkafka::message::BorrowedMessage;
 use rdkafka::{ClientConfig, Message, Offset, TopicPartitionList};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -126,16 +127,23 @@ impl Topics<'_> {
 
     /// Returns the records after earlier end offsets.
     pub fn read_since(&self, ends: &TopicPartitionList) -> Result<Vec<Appended>> {
-        let count = self.count_since(ends)?;
-        let consumer: BaseConsumer = consumer_config(&self.broker.address.to_string()).create()?;
-        consumer.assign(ends)?;
-        let read = |_| {
-            let record = consumer.poll(TIMEOUT).ok_or("the log cannot be read")??;
+        self.map_since(ends, |record| {
             let number = record.payload().and_then(records::number).ok_or("a record is corrupt")?;
             let millis = record.timestamp().to_millis().ok_or("a record has no timestamp")?;
             Ok(Appended { partition: record.partition(), number, time: millis as f64 / 1e3 })
-        };
-        (0..count).map(read).collect()
+        })
+    }
+
+    /// Returns the result of `read` for each record after earlier end offsets.
+    pub fn map_since<T>(
+        &self,
+        ends: &TopicPartitionList,
+        mut read: impl FnMut(BorrowedMessage<'_>) -> Result<T>,
+    ) -> Result<Vec<T>> {
+        let count = self.count_since(ends)?;
+        let consumer: BaseConsumer = consumer_config(&self.broker.address.to_string()).create()?;
+        consumer.assign(ends)?;
+        (0..count).map(|_| read(consumer.poll(TIMEOUT).ok_or("the log cannot be read")??)).collect()
     }
 }
 

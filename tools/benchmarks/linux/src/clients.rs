@@ -1,22 +1,14 @@
-//! The two clients behind one interface.
+//! The interface of clients that take or return one record at a time.
 
-pub mod edge;
 pub mod librdkafka;
 
 use crate::Result;
 use serde::{Deserialize, Serialize};
 use std::fmt;
-use std::str::FromStr;
 use std::time::Duration;
 
-/// The time for which a batch waits for more records. It is the default of both clients.
-const LINGER: Duration = Duration::from_millis(5);
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Client {
-    Edge,
-    Librdkafka,
-}
+/// The time for which a batch waits for more records. It is the default of `kafka-edge` and librdkafka.
+pub const LINGER: Duration = Duration::from_millis(5);
 
 /// An idempotent producer that waits for all replicas.
 pub trait Producer {
@@ -49,26 +41,6 @@ pub enum Codec {
     Zstd,
     /// Zstandard, for which `kafka-edge` uses the C library, as librdkafka always does.
     Libzstd,
-}
-
-impl Client {
-    pub const ALL: [Self; 2] = [Self::Edge, Self::Librdkafka];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Edge => "kafka-edge",
-            Self::Librdkafka => "librdkafka",
-        }
-    }
-}
-
-impl FromStr for Client {
-    type Err = &'static str;
-
-    fn from_str(name: &str) -> std::result::Result<Self, Self::Err> {
-        let client = Self::ALL.into_iter().find(|client| client.name() == name);
-        client.ok_or("expected kafka-edge or librdkafka")
-    }
 }
 
 impl fmt::Display for Codec {

@@ -7,6 +7,9 @@ use std::sync::{Arc, Mutex, Weak, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
+/// The round trip of the slow link.
+pub const FAR: Duration = Duration::from_millis(100);
+
 /// The size of the pieces in which a frame is forwarded.
 const CHUNK: usize = 64 << 10;
 

@@ -2,10 +2,11 @@
 
 use crate::Result;
 use crate::clients::{Codec, Consumed, Consumer, LINGER, Producer};
-use crate::job::Job;
+use rdkafka::bindings::rd_kafka_flush;
 use rdkafka::consumer::{BaseConsumer, Consumer as _};
 use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use rdkafka::producer::{BaseProducer, BaseRecord, DeliveryResult, Producer as _, ProducerContext};
+use rdkafka::types::RDKafkaRespErr;
 use rdkafka::{ClientConfig, ClientContext, Message, Offset, TopicPartitionList};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -59,14 +60,24 @@ pub fn consumer_config(address: &str) -> ClientConfig {
 }
 
 impl Writer {
-    pub fn open(job: &Job) -> Result<Self> {
-        let mut config = producer_config(&job.address, job.codec);
-        config.extend(job.librdkafka.iter().cloned());
-        Self::new(&config)
-    }
-
     pub fn new(config: &ClientConfig) -> Result<Self> {
         Ok(Self { producer: config.create_with_context(Reports::default())?, sent: 0 })
+    }
+
+    /// Sends the queued records at once, and blocks until the broker has acknowledged them, without polling.
+    ///
+    /// It needs `delivery.report.only.error`, since it also waits for reports that nobody serves. So it notices a refused record
+    /// only after `timeout`.
+    pub fn flush_at_once(&mut self, timeout: Duration) -> Result<()> {
+        let (client, timeout_ms) =
+            (self.producer.client().native_ptr(), timeout.as_millis().try_into()?);
+        // SAFETY: `self.producer` keeps the client alive, and librdkafka's calls are thread-safe.
+        if unsafe { rd_kafka_flush(client, timeout_ms) }
+            != RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR
+        {
+            self.flush()?;
+        }
+        Ok(())
     }
 
     /// Serves the delivery reports that have arrived. A call of `poll` without a timeout serves those of one batch.
@@ -127,13 +138,20 @@ impl ProducerContext for Reports {
 }
 
 impl Reader {
-    pub fn open(job: &Job) -> Result<Self> {
-        let mut config = consumer_config(&job.address);
-        config.extend(job.librdkafka.iter().cloned());
-        let consumer: BaseConsumer = config.create()?;
+    pub fn new(config: &ClientConfig) -> Result<Self> {
+        Ok(Self(config.create()?))
+    }
+
+    /// Connects to the leader of a topic's first partition.
+    pub fn connect(&self, topic: &str, timeout: Duration) -> Result<()> {
+        self.0.fetch_watermarks(topic, 0, timeout)?;
+        Ok(())
+    }
+
+    /// Begins to read topics that have `count` partitions each, from their start.
+    pub fn assign(&self, topics: &[String], count: i32) -> Result<()> {
         // With `Offset::Beginning`, the first lookup of offsets waits for 500 ms.
-        consumer.assign(&partitions(&job.topics, job.partitions, Offset::Offset(0))?)?;
-        Ok(Self(consumer))
+        Ok(self.0.assign(&partitions(topics, count, Offset::Offset(0))?)?)
     }
 }
 

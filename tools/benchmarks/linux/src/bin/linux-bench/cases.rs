@@ -1,9 +1,10 @@
 //! The workloads, and what is measured in them.
 
-use crate::Result;
-use crate::clients::Codec;
 use crate::limits::{GROWTH, LIMITS, Limit};
-use crate::records::MEAN_SIZE;
+use linux_bench::Result;
+use linux_bench::clients::Codec;
+use linux_bench::link::FAR;
+use linux_bench::records::MEAN_SIZE;
 use std::fmt;
 use std::time::Duration;
 
@@ -61,9 +62,6 @@ pub enum Metric {
     /// The bytes written to the block device for each byte of payload.
     DeviceBytes,
 }
-
-/// The round trip of the slow link.
-const FAR: Duration = Duration::from_millis(100);
 
 pub fn all() -> Vec<Case> {
     let cases = [producers(), slow_producers(), consumers(), backlogs()].concat();

@@ -1,9 +1,10 @@
 //! Prints the results as Markdown.
 
 use crate::cases::{Case, Metric, Work};
-use crate::clients::Client;
+use crate::job::Client;
 use crate::limits::{GROWTH, Limit};
-use crate::trial::{Run, Turns, quantile};
+use crate::trial::{Run, Turns};
+use linux_bench::meter::quantile;
 
 /// The cell for something that was not measured, or does not apply.
 const BLANK: &str = "-";

@@ -1,16 +1,17 @@
 //! Runs the clients in one case, and verifies their work.
 
-use crate::broker::{Broker, Topics};
+use crate::Settings;
 use crate::cases::{Case, Metric, Work};
-use crate::clients::librdkafka::{Writer, producer_config};
-use crate::clients::{Client, Producer};
-use crate::job::{Job, Measurement, Task, unix_time};
-use crate::link::Link;
-use crate::records::{DISTINCT, Records};
-use crate::{Result, Settings};
+use crate::job::{Client, Job, Task};
+use linux_bench::Result;
+use linux_bench::broker::{Broker, Topics};
+use linux_bench::clients::Producer;
+use linux_bench::clients::librdkafka::{Writer, producer_config};
+use linux_bench::link::Link;
+use linux_bench::meter::{self, Measurement, quantile, unix_time};
+use linux_bench::records::{DISTINCT, Records};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::process::{Command, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 use std::{env, fs, thread};
@@ -263,37 +264,17 @@ impl<'a> Trial<'a> {
     }
 
     fn spawn(&self, job: &Job) -> Result<Measurement> {
-        let program = env::current_exe()?;
-        let mut words = self.settings.wrap.split_whitespace();
-        let mut command = match words.next() {
-            Some(wrapper) => Command::new(wrapper),
-            None => Command::new(&program),
-        };
-        if !self.settings.wrap.trim().is_empty() {
-            command.args(words).arg(&program);
-        }
-        command.arg("--job").arg(serde_json::to_string(job)?).stderr(Stdio::inherit());
-        let output =
-            command.output().map_err(|error| format!("{:?}: {error}", command.get_program()))?;
-        Ok(serde_json::from_slice(&output.stdout).unwrap_or_else(|_| Measurement {
-            error: Some(format!("no result, {}", output.status)),
-            ..Measurement::default()
-        }))
+        meter::spawn(&env::current_exe()?, &self.settings.wrap, job)
     }
 
     /// Returns the figures that all runs have, if the job has finished and `count` is the case's number of records.
     fn verify(&self, measured: &Measurement, count: usize) -> Run {
-        let progress = format!("{count} of {}", self.case.records);
-        match &measured.error {
-            Some(error) => Err(format!("failed ({progress}): {error}")),
-            None if !measured.is_finished => Err(format!("not finished ({progress})")),
-            None if count != self.case.records => Err(format!("wrong count ({progress})")),
-            None => Ok(BTreeMap::from([
-                (Metric::Time, measured.seconds * 1e3),
-                (Metric::Cpu, measured.cpu_seconds * 1e3),
-                (Metric::Rss, measured.rss as f64 / 1e6),
-            ])),
-        }
+        measured.verify(count, self.case.records)?;
+        Ok(BTreeMap::from([
+            (Metric::Time, measured.seconds * 1e3),
+            (Metric::Cpu, measured.cpu_seconds * 1e3),
+            (Metric::Rss, measured.rss as f64 / 1e6),
+        ]))
     }
 }
 
@@ -322,11 +303,4 @@ fn device_bytes(path: &Path) -> Option<u64> {
     let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
     let counters = fs::read_to_string(format!("/sys/dev/block/{major}:{minor}/stat")).ok()?;
     Some(counters.split_whitespace().nth(SECTORS_WRITTEN)?.parse::<u64>().ok()? * 512)
-}
-
-/// Returns the lowest value that at least this share of the values does not exceed.
-pub fn quantile(mut values: Vec<f64>, share: f64) -> Option<f64> {
-    values.sort_by(f64::total_cmp);
-    let rank = (values.len() as f64 * share).ceil() as usize;
-    values.get(rank.checked_sub(1)?).copied()
 }

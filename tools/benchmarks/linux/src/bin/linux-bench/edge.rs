@@ -1,14 +1,16 @@
 //! `kafka-edge`, with its defaults.
 
-use crate::Result;
-use crate::clients::{Codec, Consumed, Consumer, LINGER, Producer};
 use crate::job::Job;
 use kafka_edge::{Compression, Event, FileStore, Options, Record, Start, Ticket, host};
+use linux_bench::Result;
+use linux_bench::clients::{Codec, Consumed, Consumer, LINGER, Producer};
 
 pub struct Edge {
     client: host::Client,
     last: Option<Ticket>,
 }
+
+pub struct Subscription<'c>(host::Consumer<'c>);
 
 impl Edge {
     pub fn open(job: &Job) -> Result<Self> {
@@ -37,8 +39,8 @@ impl Edge {
         self.client.resumed();
     }
 
-    pub fn subscribe(&self, job: &Job) -> Result<host::Consumer<'_>> {
-        Ok(self.client.subscribe(&job.topics[0], Start::Oldest)?)
+    pub fn subscribe(&self, job: &Job) -> Result<Subscription<'_>> {
+        Ok(Subscription(self.client.subscribe(&job.topics[0], Start::Oldest)?))
     }
 }
 
@@ -58,10 +60,10 @@ impl Producer for Edge {
     }
 }
 
-impl Consumer for host::Consumer<'_> {
+impl Consumer for Subscription<'_> {
     fn read(&mut self, visit: impl FnOnce(Consumed<'_>) -> Result<()>) -> Result<()> {
         loop {
-            match self.poll() {
+            match self.0.poll() {
                 Event::Record(record) => {
                     return visit(Consumed {
                         partition: record.partition,

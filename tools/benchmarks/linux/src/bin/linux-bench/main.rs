@@ -11,26 +11,21 @@
 //! - The bytes that a process writes can be several times too high, since Linux counts a whole folio of the page cache
 //!   for each changed block. Those of the block device include its journal, but also all other processes.
 
-mod broker;
 mod cases;
 mod child;
-mod clients;
+mod edge;
 mod job;
 mod limits;
-mod link;
-mod records;
 mod table;
 mod trial;
 
-use crate::broker::Broker;
 use crate::cases::Case;
-use crate::clients::Client;
+use crate::job::Client;
 use crate::trial::{Trial, Turns};
+use linux_bench::Result;
+use linux_bench::broker::Broker;
 use std::process::ExitCode;
 use std::time::Instant;
-
-type Error = Box<dyn std::error::Error + Send + Sync>;
-type Result<T> = std::result::Result<T, Error>;
 
 const USAGE: &str = "\
 linux-bench --broker ADDRESS [OPTION]... [CASE]...
