@@ -468,6 +468,12 @@ part_linux-bench() {
     tools/benchmarks/linux/run
 }
 
+# Compares `produce`, `deliver` and `fetch` with rskafka and librdkafka on a real broker. It fails if a client moves other records
+# than it should, but has no limits for times. `linux-bench` runs clippy on its code.
+part_calls-bench() {
+    tools/benchmarks/linux/run calls
+}
+
 # The client and real brokers are killed, frozen and cut off.
 part_torture() {
     build_programs
