@@ -53,21 +53,22 @@ pub fn all() -> Vec<Case> {
         };
         let far = |shape, batches| Case { round_trip: FAR, ..near(shape, batches) };
         // A response has many small batches, but a request only one.
-        let [single, medium] = if call == Call::Fetch { [100_000, 6_000] } else { [4_000, 2_000] };
+        let [single, medium, large] =
+            if call == Call::Fetch { [50_000, 6_000, 100] } else { [2_000, 1_000, 50] };
         cases.extend([
             near(SINGLE, single),
             near(MEDIUM, medium),
             near(MEDIUM_VALUE, medium),
-            near(LARGE, 100),
-            near(LARGE_VALUES, 100),
+            near(LARGE, large),
+            near(LARGE_VALUES, large),
         ]);
         if call == Call::Fetch {
             cases.extend(
                 [Codec::Lz4, Codec::Zstd].map(|codec| Case { codec, ..near(MEDIUM, medium) }),
             );
-            cases.push(far(MEDIUM, 1_280));
+            cases.push(far(MEDIUM, 750));
         }
-        cases.push(far(LARGE, 20));
+        cases.push(far(LARGE, 12));
     }
     cases
 }
