@@ -142,12 +142,6 @@ impl Reader {
         Ok(Self(config.create()?))
     }
 
-    /// Connects to the leader of a topic's first partition.
-    pub fn connect(&self, topic: &str, timeout: Duration) -> Result<()> {
-        self.0.fetch_watermarks(topic, 0, timeout)?;
-        Ok(())
-    }
-
     /// Begins to read topics that have `count` partitions each, from their start.
     pub fn assign(&self, topics: &[String], count: i32) -> Result<()> {
         // With `Offset::Beginning`, the first lookup of offsets waits for 500 ms.

@@ -1,5 +1,6 @@
 //! The workloads.
 
+use crate::clients::FETCH_BYTES;
 use linux_bench::Result;
 use linux_bench::clients::Codec;
 use linux_bench::link::FAR;
@@ -13,6 +14,7 @@ use std::time::Duration;
 pub struct Case {
     pub call: Call,
     pub shape: Shape,
+    /// The number of batches that are measured.
     pub batches: usize,
     /// The compression of the batches that `fetch` reads.
     pub codec: Codec,
@@ -66,9 +68,9 @@ pub fn all() -> Vec<Case> {
             cases.extend(
                 [Codec::Lz4, Codec::Zstd].map(|codec| Case { codec, ..near(MEDIUM, medium) }),
             );
-            cases.push(far(MEDIUM, 750));
+            cases.push(far(MEDIUM, 620));
         }
-        cases.push(far(LARGE, 12));
+        cases.push(far(LARGE, 10));
     }
     cases
 }
@@ -92,8 +94,19 @@ impl Case {
         format!("{link}{}-{records}x{}-{}", self.call, value_len.unwrap_or(MEAN_SIZE), self.codec)
     }
 
-    pub fn records(&self) -> usize {
-        self.batches * self.shape.records
+    /// Returns the number of batches that precede the measured ones: one request, or about one response.
+    pub fn warm_up(&self) -> usize {
+        // The header of a batch, and the bytes of a record besides its key and value.
+        let len = 61 + self.shape.records * (10 + self.shape.value_len.unwrap_or(MEAN_SIZE));
+        if self.call == Call::Fetch { (FETCH_BYTES / len).max(1) } else { 1 }
+    }
+
+    pub fn all_batches(&self) -> usize {
+        self.warm_up() + self.batches
+    }
+
+    pub fn all_records(&self) -> usize {
+        self.all_batches() * self.shape.records
     }
 }
 

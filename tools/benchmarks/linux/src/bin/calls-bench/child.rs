@@ -43,23 +43,29 @@ pub fn run(job: &Job) -> ! {
     })
 }
 
-/// Writes one batch more than the case has. The first one is not measured, since it waits for metadata and a producer id.
+/// The first batch is not measured, since it waits for metadata and a producer id.
 fn write(mut writer: impl Writer, job: &Job, meter: &Meter) -> Result<Infallible> {
     let input = Input::generate(job.case.shape);
-    for (number, batch) in input.batches(job.case.batches + 1).enumerate() {
+    for (number, batch) in (1..).zip(input.batches(job.case.all_batches())) {
         writer.write(batch)?;
         meter.set_records(number * batch.len());
-        if number == 0 {
+        if number == job.case.warm_up() {
             meter.restart();
         }
     }
     meter.finish()
 }
 
+/// The first response is not measured, since it waits for the connection and for metadata.
 fn read(reader: impl Reader, job: &Job, meter: &Meter) -> Result<Infallible> {
     let mut tally = Tally::default();
-    meter.restart();
-    reader.read(job.case.records(), |key, value| tally.add(key, value))?;
+    let warm_up = job.case.warm_up() * job.case.shape.records;
+    reader.read(job.case.all_records(), |key, value| {
+        tally.add(key, value);
+        if tally.records == warm_up {
+            meter.restart();
+        }
+    })?;
     let Tally { records, payload, digest } = tally;
     meter.set_records(records);
     meter.exit(Measurement { is_finished: true, payload, digest, ..Measurement::default() })

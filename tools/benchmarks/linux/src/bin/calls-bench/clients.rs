@@ -14,7 +14,7 @@ use std::time::Duration;
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The number of bytes that each reader asks for. It is librdkafka's default.
-const FETCH_BYTES: usize = 1 << 20;
+pub const FETCH_BYTES: usize = 1 << 20;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Client {
@@ -30,7 +30,6 @@ pub trait Writer {
     fn write(&mut self, batch: &[Entry]) -> Result<()>;
 }
 
-/// A client that is connected to the leader, but has not fetched yet.
 pub trait Reader {
     /// Passes the key and the value of each record to `visit`. The partition has `count` records.
     fn read(self, count: usize, visit: impl FnMut(&[u8], &[u8])) -> Result<()>;

@@ -64,7 +64,7 @@ pub fn run(case: Case, settings: &Settings, broker: &Broker) -> Result<BTreeMap<
 /// Writes the batches that all readers get.
 fn fill(address: &str, topic: &str, case: Case, input: &Input) -> Result<()> {
     let mut producer = librdkafka::Producer::open(address, topic, case)?;
-    for batch in input.batches(case.batches) {
+    for batch in input.batches(case.all_batches()) {
         producer.send(batch)?;
         // Otherwise, librdkafka could send the start of the next batch too.
         if batch.len() > 1 {
@@ -99,21 +99,20 @@ impl Trial<'_> {
         let ends = self.topics.ends()?;
         let measured = meter::spawn(&program, &self.settings.wrap, job)?;
         let Measurement { records, payload, digest, .. } = measured;
-        measured.verify(records, self.case.records()).map_err(|reason| fail(&reason))?;
+        measured.verify(records, self.case.all_records()).map_err(|reason| fail(&reason))?;
 
-        // A writer sends one more batch, with which it connects.
-        let sent = self.case.batches + 1;
+        let sent = || self.input.tally(self.case.all_batches());
         let is_right = if self.case.call == Call::Fetch {
-            Tally { records, payload, digest } == self.input.tally(self.case.batches)
+            Tally { records, payload, digest } == sent()
         } else if check == Check::Contents {
             let mut log = Tally::default();
             self.topics.map_since(&ends, |record| {
                 log.add(record.key().unwrap_or_default(), record.payload().unwrap_or_default());
                 Ok(())
             })?;
-            log == self.input.tally(sent)
+            log == sent()
         } else {
-            self.topics.count_since(&ends)? == sent * self.case.shape.records
+            self.topics.count_since(&ends)? == self.case.all_records()
         };
         if is_right { Ok(measured) } else { Err(fail("the records differ from the input").into()) }
     }

@@ -51,7 +51,6 @@ impl Writer for Producer<'_> {
 impl<'a> Consumer<'a> {
     pub fn open(address: &str, topic: &'a str) -> Result<Self> {
         let reader = librdkafka::Reader::new(&consumer_config(address))?;
-        reader.connect(topic, TIMEOUT)?;
         Ok(Self { reader, topic })
     }
 }
