@@ -1,5 +1,6 @@
 //! The last bytes of content that is decompressed in chunks. Matches refer to them.
 
+use super::copy;
 use core::cell::Cell;
 
 /// A ring of bytes.
@@ -32,7 +33,11 @@ impl<'w> Window<'w> {
 
     /// Removes all bytes.
     pub(super) const fn clear(&mut self) {
-        (self.known, self.unread, self.is_too_small) = (0, 0, false);
+        // Beginning at the start keeps small batches within the same few cache lines of a large window.
+        self.end = 0;
+        self.known = 0;
+        self.unread = 0;
+        self.is_too_small = false;
     }
 
     pub(super) const fn size(&self) -> usize {
@@ -57,7 +62,15 @@ impl<'w> Window<'w> {
         self.advance(1);
     }
 
-    pub(super) fn append(&mut self, bytes: &[u8]) {
+    /// Adds the first `len` bytes of `input`, which has at least as many.
+    #[inline]
+    pub(super) fn append(&mut self, input: &[u8], len: usize) {
+        if shortcut!(self.spacious().and_then(|(bytes, end)| copy::literals(input, bytes, end, len)))
+            .is_some()
+        {
+            return self.advance(len);
+        }
+        let bytes = input.get(..len).unwrap_or_default();
         match self.bytes.get_mut(self.end..self.end + bytes.len()) {
             Some(target) => {
                 // Most literals are so short that a call of `memcpy` would take longer.
@@ -74,6 +87,13 @@ impl<'w> Window<'w> {
             self.is_too_small = distance > self.known && self.known == self.bytes.len();
             return None;
         }
+        let from = self.end.wrapping_sub(distance);
+        if shortcut!(self.spacious().and_then(|(bytes, end)| copy::repeat_short(bytes, end, length, from)))
+            .is_some()
+        {
+            self.advance(length);
+            return Some(());
+        }
         // Each round stops where the source or the target reaches the end of the ring.
         while length > 0 {
             let from = self.end.checked_sub(distance).unwrap_or(self.end + self.size() - distance);
@@ -86,6 +106,13 @@ impl<'w> Window<'w> {
             length -= len;
         }
         Some(())
+    }
+
+    /// Returns the bytes and their end, unless the ring is so full that a copy of whole chunks could overwrite bytes in use.
+    #[inline(always)]
+    fn spacious(&mut self) -> Option<(&mut [u8], usize)> {
+        let is_spacious = self.known.max(self.unread) + copy::TWO_CHUNKS <= self.size();
+        is_spacious.then_some((self.bytes, self.end))
     }
 
     /// Lends all bytes to `write`, which returns the number of unread bytes that it has put at their start.
@@ -142,7 +169,7 @@ mod tests {
             let (start, len) = (content.len(), random.usize(..=13));
             if start == 0 || random.bool() {
                 content.extend((0..len).map(|_| random.u8(..)));
-                window.append(&content[start..]);
+                window.append(&content[start..], len);
             } else {
                 let distance = random.usize(1..=start.min(13));
                 (start..start + len).for_each(|at| content.push(content[at - distance]));
@@ -157,10 +184,10 @@ mod tests {
     fn only_a_match_that_a_larger_window_would_contain_needs_one() {
         let mut bytes = [0xa5; 4];
         let mut window = Window::new(&mut bytes);
-        window.append(b"abc");
+        window.append(b"abc", 3);
         window.read(3);
         assert_eq!((window.repeat(1, 4), window.is_too_small()), (None, false));
-        window.append(b"d");
+        window.append(b"d", 1);
         window.read(1);
         assert_eq!((window.repeat(1, 0), window.is_too_small()), (None, false));
         assert_eq!((window.repeat(1, 5), window.is_too_small()), (None, true));

@@ -143,7 +143,7 @@ impl Output for Window<'_> {
     }
 
     fn append(&mut self, bytes: &[u8]) {
-        self.append(bytes);
+        self.append(bytes, bytes.len());
     }
 
     fn repeat(&mut self, length: usize, distance: usize) -> Option<()> {

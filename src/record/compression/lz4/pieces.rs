@@ -102,10 +102,10 @@ impl Pieces {
     /// Fast path: reads sequences while they are complete in `input`, fit, and have both lengths in their token.
     // Most sequences are like that, and would take six steps each, so the small variant has it too.
     fn short_sequences(&mut self, input: &mut &[u8], window: &mut Window<'_>) -> Option<()> {
-        while let [token, rest @ ..] = *input
+        while let [token, literals @ ..] = *input
             && let literals_len @ ..LONG = usize::from(token / 16)
             && let match_length @ ..LONG = usize::from(token % 16)
-            && let Some((literals, [low, high, rest @ ..])) = rest.split_at_checked(literals_len)
+            && let Some([low, high, rest @ ..]) = literals.get(literals_len..)
             && let Some(block) = self.block.checked_sub(input.len() - rest.len())
             && let len = literals_len + MIN_MATCH + match_length
             && len <= window.room().min(self.content)
@@ -113,7 +113,7 @@ impl Pieces {
             *input = rest;
             self.block = block;
             self.content -= len;
-            window.append(literals);
+            window.append(literals, literals_len);
             window.repeat(MIN_MATCH + match_length, u16::from_le_bytes([*low, *high]).into())?;
         }
         Some(())
@@ -130,9 +130,9 @@ impl Pieces {
             Part::Literals if self.length > self.block => return None,
             Part::Literals if self.length > 0 => {
                 let len = self.length.min(window.room()).min(input.len());
-                let (bytes, rest) = input.split_at_checked(len)?;
-                window.append(bytes);
-                (*input, self.length) = (rest, self.length - len);
+                window.append(input, len);
+                *input = input.get(len..)?;
+                self.length -= len;
                 return Some(len > 0);
             }
             Part::Literals => {
