@@ -119,7 +119,7 @@ fn a_window_is_large_enough_if_it_contains_the_repeated_bytes() {
         let content = [&noise[..distance], &noise[..distance]].concat();
         let len = match codec {
             Codec::Gzip => GzipEncoder::small().compress(&content, &mut packed).unwrap(),
-            Codec::Lz4 => { Lz4::STANDARD }.compress(&content, &mut packed).unwrap(),
+            _ => { Lz4::STANDARD }.compress(&content, &mut packed).unwrap(),
         };
         let mut window = std::vec![0; distance];
         let found = in_pieces(codec, &packed[..len], 100, &mut window);
