@@ -4,6 +4,7 @@
 use super::gathered::{Gathered, Whole};
 use super::window::Window;
 use crate::error::{BatchFault, ErrorKind};
+use crate::record::decoder::whole::WholeRecord;
 use crate::record::reader::{Unpack, compressed};
 use crate::record::{BatchHeader, Compression, RecordDecoder, RecordEvent};
 use core::fmt;
@@ -218,6 +219,12 @@ impl Unpack for Unpacker<'_> {
                 return Ok(false);
             }
         }
+    }
+
+    fn next_whole(&mut self) -> Option<WholeRecord<'_>> {
+        let Self { window, records, .. } = self;
+        let is_due = records.has_records() && records.is_before_record();
+        shortcut!(is_due.then(|| window.read_with(|bytes| records.next_whole(bytes)))?)
     }
 
     fn finish(&self) -> Result<(), ErrorKind> {

@@ -2,6 +2,7 @@
 
 use super::copy;
 use core::cell::Cell;
+use core::ops::Range;
 
 /// A ring of bytes.
 #[derive(Debug)]
@@ -65,8 +66,10 @@ impl<'w> Window<'w> {
     /// Adds the first `len` bytes of `input`, which has at least as many.
     #[inline]
     pub(super) fn append(&mut self, input: &[u8], len: usize) {
-        if shortcut!(self.spacious().and_then(|(bytes, end)| copy::literals(input, bytes, end, len)))
-            .is_some()
+        if shortcut!(
+            self.spacious().and_then(|(bytes, end)| copy::literals(input, bytes, end, len))
+        )
+        .is_some()
         {
             return self.advance(len);
         }
@@ -88,8 +91,10 @@ impl<'w> Window<'w> {
             return None;
         }
         let from = self.end.wrapping_sub(distance);
-        if shortcut!(self.spacious().and_then(|(bytes, end)| copy::repeat_short(bytes, end, length, from)))
-            .is_some()
+        if shortcut!(
+            self.spacious().and_then(|(bytes, end)| copy::repeat_short(bytes, end, length, from))
+        )
+        .is_some()
         {
             self.advance(length);
             return Some(());
@@ -143,16 +148,30 @@ impl<'w> Window<'w> {
 
     /// Returns the unread bytes, of which the second part follows the first.
     pub(super) fn unread(&self) -> [&[u8]; 2] {
-        let part = |from, to| self.bytes.get(from..to).unwrap_or_default();
-        match self.end.checked_sub(self.unread) {
-            Some(start) => [part(start, self.end), &[]],
-            None => [part(self.end + self.size() - self.unread, self.size()), part(0, self.end)],
-        }
+        self.unread_ranges().map(|range| self.bytes.get(range).unwrap_or_default())
     }
 
     /// Marks the next `len` bytes as read.
     pub(super) const fn read(&mut self, len: usize) {
         self.unread -= len;
+    }
+
+    /// Passes the first part of the unread bytes to `read`, and marks the bytes that it splits off as read.
+    #[inline(always)]
+    pub(super) fn read_with<'a, T>(&'a mut self, read: impl FnOnce(&mut &'a [u8]) -> T) -> T {
+        let [range, _] = self.unread_ranges();
+        let bytes = self.bytes.get(range).unwrap_or_default();
+        let mut rest = bytes;
+        let result = read(&mut rest);
+        self.unread -= bytes.len() - rest.len();
+        result
+    }
+
+    const fn unread_ranges(&self) -> [Range<usize>; 2] {
+        match self.end.checked_sub(self.unread) {
+            Some(start) => [start..self.end, 0..0],
+            None => [self.end + self.size() - self.unread..self.size(), 0..self.end],
+        }
     }
 }
 
@@ -163,20 +182,31 @@ mod tests {
     #[test]
     fn literals_and_matches_wrap_around_at_any_place() {
         let mut random = fastrand::Rng::with_seed(1);
-        let (mut bytes, mut content) = ([0xa5; 13], std::vec::Vec::new());
-        let mut window = Window::new(&mut bytes);
-        for _ in 0..5_000 {
-            let (start, len) = (content.len(), random.usize(..=13));
-            if start == 0 || random.bool() {
-                content.extend((0..len).map(|_| random.u8(..)));
-                window.append(&content[start..], len);
-            } else {
-                let distance = random.usize(1..=start.min(13));
-                (start..start + len).for_each(|at| content.push(content[at - distance]));
-                assert_eq!(window.repeat(len, distance), Some(()));
+        // Only the larger rings have room for copies of whole chunks.
+        for size in [13, 100, 300] {
+            let (mut bytes, mut content) = (std::vec![0xa5; size], std::vec::Vec::new());
+            let mut window = Window::new(&mut bytes);
+            let (mut first_known, mut first_unread) = (0, 0);
+            for _ in 0..20_000 {
+                let (start, len) = (content.len(), random.usize(..=window.room().min(70)));
+                if start == first_known || random.bool() {
+                    let input: [u8; 70] = core::array::from_fn(|_| random.u8(..));
+                    content.extend(&input[..len]);
+                    window.append(&input, len);
+                } else {
+                    let distance = random.usize(1..=size.min(start - first_known));
+                    (start..start + len).for_each(|at| content.push(content[at - distance]));
+                    assert_eq!(window.repeat(len, distance), Some(()));
+                }
+                assert_eq!(window.unread().concat(), content[first_unread..]);
+                let read = random.usize(..=content.len() - first_unread);
+                window.read(read);
+                first_unread += read;
+                if random.u8(..10) == 0 {
+                    window.forget();
+                    first_known = content.len();
+                }
             }
-            assert_eq!(window.unread().concat(), content[start..]);
-            window.read(len);
         }
     }
 

@@ -3,9 +3,10 @@
 use super::{Content, HAS_CODEC, Selector};
 use crate::error::{Error, ErrorKind, Result};
 use crate::record::RecordEvent;
+use crate::record::decoder::whole::WholeRecord;
 use crate::record::reader::form::Form;
 use crate::record::reader::front::Front;
-use crate::record::reader::located;
+use crate::record::reader::{Unpack, located};
 use crate::stream::Chunk;
 
 /// The part of the `records` field to read next.
@@ -181,11 +182,28 @@ impl<F: Form> Selector<'_, F> {
             return false;
         }
         let Some(record) = self.decoder.next_whole(input) else { return false };
+        self.take_whole(&record);
+        true
+    }
+
+    /// Fast path: reads decompressed records at once. Returns `Some` at a wanted one, and `None` if the next is left to the events.
+    #[inline(always)]
+    fn unpack_whole(&mut self, unpacker: &mut dyn Unpack) -> Option<()> {
+        while F::TAKES_WHOLE && !matches!(self.content, Content::Control { .. }) {
+            self.take_whole(&unpacker.next_whole()?);
+            if self.is_wanted {
+                return Some(());
+            }
+        }
+        None
+    }
+
+    #[inline(always)]
+    fn take_whole(&mut self, record: &WholeRecord<'_>) {
         self.select(record.begin.offset);
         if self.is_wanted {
-            self.form.add_whole(&record);
+            self.form.add_whole(record);
         }
-        true
     }
 
     /// Decompresses a part of the batch.
@@ -193,6 +211,10 @@ impl<F: Form> Selector<'_, F> {
         let Some(unpacker) = self.unpacker.take().filter(|_| HAS_CODEC) else {
             return Ok(Unpacked::BatchEnd);
         };
+        if shortcut!(self.unpack_whole(unpacker)).is_some() {
+            self.unpacker = Some(unpacker);
+            return Ok(Unpacked::Paused);
+        }
         let batch = input.get(..self.decoder.missing()).unwrap_or(input);
         let mut rest = batch;
         // Errors are only returned for the end of a batch, which is not among these events.
