@@ -40,6 +40,8 @@ pub(super) struct Broker {
     pub(super) largest_fetch: Option<usize>,
     /// The damage to the next Fetch responses: a byte that their first checksum covers, and its wrong bits.
     pub(super) flips: VecDeque<Option<(usize, u8)>>,
+    /// The wrong bits in the first offset of the next Fetch responses, which no checksum covers.
+    pub(super) offset_flips: VecDeque<u64>,
     /// The size that each Fetch has asked for, and the bytes of records in all responses.
     pub(super) asked: Vec<usize>,
     pub(super) fetched: usize,
@@ -301,6 +303,9 @@ impl Broker {
         {
             let len = batch.0.bytes().len();
             records[CRC + at % (len - CRC)] ^= bits;
+        }
+        if let Some(bits) = self.offset_flips.pop_front() {
+            records.iter_mut().zip(bits.to_be_bytes()).for_each(|(byte, bits)| *byte ^= bits);
         }
     }
 

@@ -76,6 +76,18 @@ fn damage_in_any_copy_repeats_no_record_and_changes_none() {
 }
 
 #[test]
+fn a_first_offset_beyond_the_end_of_the_partition_is_not_believed() {
+    for (bit, incoming) in (5..63).flat_map(|bit| [1, 128, 4_096].map(|incoming| (bit, incoming))) {
+        let mut broker = broker(&[10, 1, 10], 20, Compression::None);
+        broker.offset_flips = [1 << bit].into();
+        let (kafka, reader, got) =
+            (&mut broker.connect(incoming), &mut PartitionReader::new(0), &mut vec![]);
+        while !read(kafka, reader, 20, got).unwrap() {}
+        assert_eq!((&*got, reader.next_offset()), (&Vec::from_iter(0..21), 21), "{bit} {incoming}");
+    }
+}
+
+#[test]
 fn a_batch_is_fetched_once_to_verify_it_and_once_for_each_32_buffers() {
     // The records take 110 bytes.
     for (count, incoming, checks, requests) in [

@@ -25,6 +25,8 @@ pub(super) struct Pieces {
     sum: u32,
     /// The bytes of the next batch that its checksum does not cover.
     front: Prefix<{ field::CRC_FROM }>,
+    /// The high watermark in the response.
+    pub(super) high_watermark: i64,
 }
 
 /// The use of the rest of a response.
@@ -35,7 +37,7 @@ pub(super) enum Mode {
     /// A record has ended in a piece that is not known to be intact. The batch is still read, but without returning records, so
     /// that an error and the position of the reader are those of `stream`.
     Withholding,
-    /// That batch is intact. The pieces of later ones are only marked.
+    /// That batch is intact, or the offset of a batch is in doubt. The pieces of the remaining ones are only marked.
     Marking,
 }
 
@@ -57,6 +59,7 @@ impl Pieces {
         expected: 0,
         sum: 0,
         front: Prefix::EMPTY,
+        high_watermark: -1,
     };
 
     /// Returns `true` if the current piece is intact, but a later one of its batch can still be damaged.
@@ -84,7 +87,7 @@ impl Pieces {
         reader: &mut PartitionReader,
     ) -> Piece {
         if self.batch_left == 0
-            && (self.awaits_batch(input, room) || !self.begin_batch(input, reader.checks_crcs))
+            && (self.awaits_batch(input, room) || !self.begin_batch(input, reader))
         {
             return self.without_piece();
         }
@@ -122,7 +125,7 @@ impl Pieces {
     }
 
     /// Looks at the bytes that precede those of the checksum, and leaves them unread. Returns `true` if pieces follow.
-    fn begin_batch(&mut self, input: &Chunk<'_>, checks_crcs: bool) -> bool {
+    fn begin_batch(&mut self, input: &Chunk<'_>, reader: &PartitionReader) -> bool {
         let front = match input.bytes.first_chunk::<{ field::CRC_FROM }>() {
             Some(front) if self.front.bytes().is_empty() => {
                 self.unread = field::CRC_FROM as u32;
@@ -134,10 +137,16 @@ impl Pieces {
                 front
             }
         };
+        // No checksum covers the first offset, but most wrong bits in it lead beyond the partition's end. Such a jump is left to
+        // the next response. It is no error, since a broker can take the high watermark before it reads newer records.
+        let offset: i64 = field::get(front, field::BASE_OFFSET);
+        if offset > reader.next_offset() && (0..=offset).contains(&self.high_watermark) {
+            self.mode = Mode::Marking;
+        }
         let length: u32 = field::get(front, field::BATCH_LENGTH);
         let left = length.saturating_sub((field::CRC_FROM - field::LENGTH_FROM) as u32);
         // The selector verifies a message of magic 0 or 1 by itself, and reads nothing of a batch that is cut off.
-        self.is_intact = !checks_crcs || field::get::<i8>(front, field::MAGIC) != MAGIC;
+        self.is_intact = !reader.checks_crcs || field::get::<i8>(front, field::MAGIC) != MAGIC;
         if self.is_intact || !(1..=input.total() - self.unread).contains(&left) {
             self.unread = self.unread.saturating_add(left);
             return false;

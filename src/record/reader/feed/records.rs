@@ -2,6 +2,7 @@
 
 use super::Feed;
 use super::pieces::{Mode, Piece, Pieces};
+use crate::api::fetch::PartitionData;
 use crate::error::Result;
 use crate::record::decoder::CrcUse;
 use crate::record::reader::selector::Selector;
@@ -65,6 +66,9 @@ impl Feed for RecordFeed<'_> {
     }
 
     fn read_number(&mut self, field: FieldId, value: i64) -> Result<()> {
+        if field == PartitionData::high_watermark {
+            self.pieces.high_watermark = value;
+        }
         self.selector.read_number(field, value)
     }
 
