@@ -39,7 +39,7 @@ const KINDS: [ErrorKind; 33] = [
     ErrorKind::Throttled { time_ms: 4 },
     ErrorKind::Session(SessionFault::NoVersion(ApiKey(400))),
 ];
-const BATCH_FAULTS: [BatchFault; 13] = [
+const BATCH_FAULTS: [BatchFault; 14] = [
     BatchFault::Crc,
     BatchFault::Magic,
     BatchFault::Length,
@@ -53,6 +53,7 @@ const BATCH_FAULTS: [BatchFault; 13] = [
     BatchFault::Transactions,
     BatchFault::Undelivered,
     BatchFault::Timestamp,
+    BatchFault::NoPartition,
 ];
 const SESSION_FAULTS: [SessionFault; 9] = [
     SessionFault::Full,

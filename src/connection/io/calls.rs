@@ -3,10 +3,10 @@
 use super::{Result, fetching, producing};
 use crate::api::constants::ListOffsetsTimestamp;
 use crate::connection::calls::{ClusterReply, Fetch, Leader, LeaderSearch, OffsetReply};
-use crate::error::ErrorCode;
+use crate::error::{BatchFault, ErrorCode, ErrorKind};
 use crate::record::{PageFeed, PartitionReader, PartitionWriter, Record, RecordFeed, ValueSum};
 #[cfg(doc)]
-use crate::{ErrorKind, Remedy, record::Page, record::StreamedRecord, session::io::Error};
+use crate::{Remedy, record::Page, record::StreamedRecord, session::io::Error};
 
 /// Defines the calls of a type of connection. `[async]` and `[.await]` are empty for the type that blocks.
 macro_rules! calls {
@@ -119,14 +119,14 @@ macro_rules! calls {
             /// - A code with the remedy [`Settle`](Remedy::Settle), once, if the writer's producer id no longer holds: the broker has
             ///   lost it, or the batch has been sent to another cluster or to a partition that is gone. The next call takes a new id,
             ///   so it stores the records again if an earlier attempt has stored them.
-            /// - [`ErrorCode::UnknownTopicOrPartition`] if a writer for a key has not been passed to
+            /// - [`BatchFault::NoPartition`], with the remedy [`Locate`](Remedy::Locate), if a writer for a key has not been passed to
             ///   [`find_leader_for`](Self::find_leader_for).
             #[doc(alias("idempotent", "enable.idempotence"))]
             pub $($async)? fn deliver(&mut self, writer: &mut PartitionWriter<'_>) -> Result<i64, T::Error> {
                 if writer.is_empty() {
                     return Ok(-1);
                 } else if writer.partition < 0 {
-                    return Err(ErrorCode::UnknownTopicOrPartition.into());
+                    return Err(crate::Error::new(ErrorKind::Batch(BatchFault::NoPartition), 0).into());
                 }
                 // Each round sends one request.
                 loop {

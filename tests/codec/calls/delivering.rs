@@ -190,6 +190,16 @@ fn a_key_chooses_the_partition_unless_the_batch_has_been_sent_to_one_that_exists
 }
 
 #[test]
+fn a_writer_for_a_key_asks_for_its_leader_first() {
+    let (kafka, buffer) = (&mut Broker::new().connect(32), &mut [0; 200]);
+    let writer = &mut PartitionWriter::for_key("t", b"key", buffer);
+    writer.push(reading(b"a")).unwrap();
+    let error = block_on(kafka.deliver(writer)).unwrap_err();
+    assert!(error.to_string().contains("call find_leader_for"), "{error}");
+    assert_eq!((error.remedy(), kafka.io_mut().requests.len()), (Remedy::Locate, 0));
+}
+
+#[test]
 fn a_fixed_partition_that_is_gone_is_an_error() {
     let (kafka, buffer) = (&mut Broker::new().connect(32), &mut [0; 200]);
     let result = block_on(kafka.find_leader_for(&mut PartitionWriter::new("t", 1, buffer)));
