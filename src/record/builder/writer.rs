@@ -20,7 +20,8 @@ const NO_TIMESTAMP: i64 = -1;
 /// let mut buffer = [0; 256];
 /// let mut writer = PartitionWriter::new("readings", 0, &mut buffer);
 /// writer.push(Record { timestamp, value: Some(b"21.5"), ..Default::default() })?;
-/// let offset = kafka.deliver(&mut writer)?; // After an error, repeat this on any connection to the leader.
+/// // Repeat this after an error, on any connection to the leader. A broker that has just started can fail it for a while.
+/// let offset = kafka.deliver(&mut writer)?;
 /// # Ok(())
 /// # }
 /// ```

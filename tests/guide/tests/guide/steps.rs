@@ -36,8 +36,9 @@ fn a_device_logs_in_and_reads_what_it_has_written() {
                 values.push(record.value.unwrap()[0]);
             }
         };
-        assert_eq!(read(kafka, 3, handle).await.unwrap(), 201);
-        assert_eq!(values, Vec::from_iter(3..200));
+        let reader = &mut PartitionReader::new(3);
+        read(kafka, reader, handle).await.unwrap();
+        assert_eq!((values, reader.next_offset()), (Vec::from_iter(3..200), 201));
 
         assert_eq!(upload(kafka, &image, now).await.unwrap(), 0);
         let (reader, mut flash) = (&mut PartitionReader::new(0), vec![0; 200_000]);
