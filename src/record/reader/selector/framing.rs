@@ -6,7 +6,8 @@ use crate::record::RecordEvent;
 use crate::record::decoder::whole::WholeRecord;
 use crate::record::reader::form::Form;
 use crate::record::reader::front::Front;
-use crate::record::reader::{Unpack, located};
+use crate::record::reader::located;
+use crate::record::reader::unpack::Unpack;
 use crate::stream::Chunk;
 
 /// The part of the `records` field to read next.
