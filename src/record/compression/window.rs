@@ -1,6 +1,7 @@
 //! The last bytes of content that is decompressed in chunks. Matches refer to them.
 
 use super::copy;
+use crate::tuning::COPIES_CHUNKS;
 use core::cell::Cell;
 use core::ops::Range;
 
@@ -64,13 +65,8 @@ impl<'w> Window<'w> {
     }
 
     /// Adds the first `len` bytes of `input`, which has at least as many.
-    #[inline]
     pub(super) fn append(&mut self, input: &[u8], len: usize) {
-        if shortcut!(
-            self.spacious().and_then(|(bytes, end)| copy::literals(input, bytes, end, len))
-        )
-        .is_some()
-        {
+        if self.can_copy_chunks() && copy::literals(input, self.bytes, self.end, len).is_some() {
             return self.advance(len);
         }
         let bytes = input.get(..len).unwrap_or_default();
@@ -91,10 +87,8 @@ impl<'w> Window<'w> {
             return None;
         }
         let from = self.end.wrapping_sub(distance);
-        if shortcut!(
-            self.spacious().and_then(|(bytes, end)| copy::repeat_short(bytes, end, length, from))
-        )
-        .is_some()
+        if self.can_copy_chunks()
+            && copy::repeat_short(self.bytes, self.end, length, from).is_some()
         {
             self.advance(length);
             return Some(());
@@ -113,11 +107,10 @@ impl<'w> Window<'w> {
         Some(())
     }
 
-    /// Returns the bytes and their end, unless the ring is so full that a copy of whole chunks could overwrite bytes in use.
+    /// Returns `true` if copies of whole chunks are faster, and cannot overwrite bytes that are in use.
     #[inline(always)]
-    fn spacious(&mut self) -> Option<(&mut [u8], usize)> {
-        let is_spacious = self.known.max(self.unread) + copy::TWO_CHUNKS <= self.size();
-        is_spacious.then_some((self.bytes, self.end))
+    fn can_copy_chunks(&self) -> bool {
+        COPIES_CHUNKS && self.known.max(self.unread) + copy::TWO_CHUNKS <= self.size()
     }
 
     /// Lends all bytes to `write`, which returns the number of unread bytes that it has put at their start.
@@ -148,7 +141,8 @@ impl<'w> Window<'w> {
 
     /// Returns the unread bytes, of which the second part follows the first.
     pub(super) fn unread(&self) -> [&[u8]; 2] {
-        self.unread_ranges().map(|range| self.bytes.get(range).unwrap_or_default())
+        let [first, second] = self.unread_ranges();
+        [self.bytes.get(first).unwrap_or_default(), self.bytes.get(second).unwrap_or_default()]
     }
 
     /// Marks the next `len` bytes as read.
