@@ -141,7 +141,8 @@ impl<'t> Fetch<'t> {
         loop {
             if let Stage::Records = self.stage {
                 let room = kafka.arrived.capacity();
-                if kafka.scan_body(|scan, input| pass_records(feed, scan, input, room))? {
+                let end = self.end.unwrap_or(-1);
+                if kafka.scan_body(|scan, input| pass_records(feed, scan, input, room, end))? {
                     return Ok(Progress::Done(true));
                 } else if kafka.calls.scan.payload() > 0 {
                     return Ok(Progress::Waiting);
@@ -174,10 +175,11 @@ fn pass_records(
     scan: &mut Scan,
     input: &mut &[u8],
     room: usize,
+    end: i64,
 ) -> Result<bool> {
     let bytes = input.get(..scan.payload() as usize).unwrap_or(input);
     let mut chunk = Chunk { bytes, is_first: false, left: scan.payload() - bytes.len() as u32 };
-    let has_item = feed.read_records(&mut chunk, room);
+    let has_item = feed.read_records(&mut chunk, room, end);
     scan.take(input, bytes.len() - chunk.bytes.len());
     has_item
 }

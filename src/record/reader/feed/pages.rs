@@ -87,7 +87,7 @@ impl Feed for PageFeed<'_> {
         self.selector.read_number(field, value)
     }
 
-    fn read_records(&mut self, input: &mut Chunk<'_>, _: usize) -> Result<bool> {
+    fn read_records(&mut self, input: &mut Chunk<'_>, _: usize, _: i64) -> Result<bool> {
         if self.selector.form.buffer.is_empty() {
             return Err(Error::new(ErrorKind::BufferTooSmall { need: 1 }, 0));
         }

@@ -25,8 +25,6 @@ pub(super) struct Pieces {
     sum: u32,
     /// The bytes of the next batch that its checksum does not cover.
     front: Prefix<{ field::CRC_FROM }>,
-    /// The high watermark in the response.
-    pub(super) high_watermark: i64,
 }
 
 /// The use of the rest of a response.
@@ -59,7 +57,6 @@ impl Pieces {
         expected: 0,
         sum: 0,
         front: Prefix::EMPTY,
-        high_watermark: -1,
     };
 
     /// Returns `true` if the current piece is intact, but a later one of its batch can still be damaged.
@@ -79,15 +76,16 @@ impl Pieces {
         self.sum ^ self.expected
     }
 
-    /// Begins the piece at the start of `input`, which has at most `room` bytes at a time.
+    /// Begins the piece at the start of `input`, which has at most `room` bytes at a time. `end` is that of the partition.
     pub(super) fn begin(
         &mut self,
         input: &Chunk<'_>,
         room: u32,
+        end: i64,
         reader: &mut PartitionReader,
     ) -> Piece {
         if self.batch_left == 0
-            && (self.awaits_batch(input, room) || !self.begin_batch(input, reader))
+            && (self.awaits_batch(input, room) || !self.begin_batch(input, end, reader))
         {
             return self.without_piece();
         }
@@ -125,7 +123,7 @@ impl Pieces {
     }
 
     /// Looks at the bytes that precede those of the checksum, and leaves them unread. Returns `true` if pieces follow.
-    fn begin_batch(&mut self, input: &Chunk<'_>, reader: &PartitionReader) -> bool {
+    fn begin_batch(&mut self, input: &Chunk<'_>, end: i64, reader: &PartitionReader) -> bool {
         let front = match input.bytes.first_chunk::<{ field::CRC_FROM }>() {
             Some(front) if self.front.bytes().is_empty() => {
                 self.unread = field::CRC_FROM as u32;
@@ -138,9 +136,9 @@ impl Pieces {
             }
         };
         // No checksum covers the first offset, but most wrong bits in it lead beyond the partition's end. Such a jump is left to
-        // the next response. It is no error, since a broker can take the high watermark before it reads newer records.
+        // the next response. It is no error, since a broker can note the end before it reads newer records.
         let offset: i64 = field::get(front, field::BASE_OFFSET);
-        if offset > reader.next_offset() && (0..=offset).contains(&self.high_watermark) {
+        if offset > reader.next_offset() && (0..=offset).contains(&end) {
             self.mode = Mode::Marking;
         }
         let length: u32 = field::get(front, field::BATCH_LENGTH);

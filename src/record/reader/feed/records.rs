@@ -2,7 +2,6 @@
 
 use super::Feed;
 use super::pieces::{Mode, Piece, Pieces};
-use crate::api::fetch::PartitionData;
 use crate::error::Result;
 use crate::record::decoder::CrcUse;
 use crate::record::reader::selector::Selector;
@@ -66,13 +65,10 @@ impl Feed for RecordFeed<'_> {
     }
 
     fn read_number(&mut self, field: FieldId, value: i64) -> Result<()> {
-        if field == PartitionData::high_watermark {
-            self.pieces.high_watermark = value;
-        }
         self.selector.read_number(field, value)
     }
 
-    fn read_records(&mut self, input: &mut Chunk<'_>, room: usize) -> Result<bool> {
+    fn read_records(&mut self, input: &mut Chunk<'_>, room: usize, end: i64) -> Result<bool> {
         let Self { pieces, selector, .. } = self;
         loop {
             let before = input.total();
@@ -95,7 +91,7 @@ impl Feed for RecordFeed<'_> {
             } else if pieces.unread > 0 || input.total() == 0 {
                 return Ok(false);
             } else {
-                match pieces.begin(input, room as u32, selector.reader_mut()) {
+                match pieces.begin(input, room as u32, end, selector.reader_mut()) {
                     Piece::Incomplete => return Ok(false),
                     Piece::Ready => {}
                     Piece::Damaged => selector.set_damaged(),
