@@ -32,6 +32,8 @@ cd "$dir"
 # This creates the topic.
 kcat -b "$broker" -L -t readings >/dev/null
 
+# `await` can read the log before QEMU has opened it.
+: >log
 # Packets to 127.0.0.1 leave the emulated network, and reach this machine.
 qemu-system-arm -machine mps2-an386 -nic user -display none -serial none -monitor none -kernel "$image" \
     -semihosting-config "enable=on,target=native,arg=${broker#*:}" </dev/null >log &
