@@ -19,8 +19,8 @@
 //!   one. Such a device stays on the previous image until you publish again.
 //! - [`update`] can be cancelled at any await, but some flash drivers must not be cancelled. With those, set the timeout on the
 //!   socket, and not around the call.
-//! - Only an image that is too large or has a wrong signature is skipped. One that cannot be read is an error, and blocks later ones.
-//!   So do not publish images with Snappy or Zstandard, which need a window for the whole image.
+//! - Only an image that is too large or has a wrong signature is skipped. One that cannot be read is an error, and blocks later
+//!   ones. So do not publish images with Snappy or Zstandard, which need a window for the whole image.
 //! - Kafka never sends a batch above ten seconds of the consumer's quota, and throttles each fetch for it instead. So
 //!   `consumer_byte_rate` has to be above a tenth of the largest image.
 

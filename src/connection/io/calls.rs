@@ -16,16 +16,16 @@ macro_rules! calls {
     ) => {
         /// # Calls for one partition
         /// These work on Kafka 2.1 and newer, and read responses of any size through a buffer of any size. All but `find_leader`
-        /// and `find_leader_for` need a connection to the partition's leader. After an error, wait for at least [`Error::throttle_time_ms`], and do
-        /// what [`Error::remedy`] says.
+        /// and `find_leader_for` need a connection to the partition's leader. After an error, wait for at least
+        /// [`Error::throttle_time_ms`], and do what [`Error::remedy`] says.
         ///
         /// Each call first gives up all earlier requests, and waits for their responses. So on an [open](Self::is_open)
         /// connection, any call can follow a timeout or a cancellation, provided that the transport loses no bytes when a read
         /// is cancelled.
         ///
         /// After a response with a throttle time, the broker ignores the connection for that time. The next call therefore
-        /// sends nothing, and fails once with [`ErrorKind::Throttled`]. Only within `find_leader`, `find_offset` and `deliver`, a further
-        /// request follows at once, since Kafka holds it back for at most a second.
+        /// sends nothing, and fails once with [`ErrorKind::Throttled`]. Only within `find_leader`, `find_offset` and `deliver`, a
+        /// further request follows at once, since Kafka holds it back for at most a second.
         impl<'b, T: $io::Read + $io::Write, const N: usize> super::$connection<'b, T, N> {
             /// Returns the leader of a partition. Any broker can tell it.
             ///
@@ -40,8 +40,8 @@ macro_rules! calls {
                 self.search_leader(topic, LeaderSearch::new(partition, None))$($await)*
             }
 
-            /// Returns the leader of the partition of `writer`, as [`find_leader`](Self::find_leader) does. No other partition needs
-            /// a leader.
+            /// Returns the leader of the partition of `writer`, as [`find_leader`](Self::find_leader) does. No other partition
+            /// needs a leader.
             ///
             /// A writer [for a key](PartitionWriter::for_key) first moves to the partition that the key has now. A batch that has
             /// been sent stays in its partition while that exists.
@@ -104,23 +104,24 @@ macro_rules! calls {
                 self.exchange_offset(OffsetReply::PRODUCE)$($await)*
             }
 
-            /// Writes the records of `writer` as one batch, and empties it once all in-sync replicas have them. Returns the offset of
-            /// the first, or -1 if there is no record or the broker does not tell the offset.
+            /// Writes the records of `writer` as one batch, and empties it once all in-sync replicas have them. Returns the offset
+            /// of the first, or -1 if there is no record or the broker does not tell the offset.
             ///
-            /// After an error or a cancellation, the writer keeps the records. Call this again, on any connection to the leader. The
-            /// broker stores them only once, except in [a few cases](PartitionWriter#duplicates).
+            /// After an error or a cancellation, the writer keeps the records. Call this again, on any connection to the leader.
+            /// The broker stores them only once, except in [a few cases](PartitionWriter#duplicates).
             ///
-            /// The first call on a connection asks for the cluster's id, and the first for a writer takes a producer id. Each of these
-            /// takes a round trip. The broker waits up to 10 seconds for the replicas, so a timeout has to be longer. The outgoing
-            /// buffer needs no room for the batch. One that does not fit takes two writes, so turn Nagle's algorithm off for it.
+            /// The first call on a connection asks for the cluster's id, and the first for a writer takes a producer id. Each of
+            /// these takes a round trip. The broker waits up to 10 seconds for the replicas, so a timeout has to be longer. The
+            /// outgoing buffer needs no room for the batch. One that does not fit takes two writes, so turn Nagle's algorithm off
+            /// for it.
             ///
             /// # Errors
             /// - [`ErrorKind::Throttled`], the broker's error code, and the errors of the transport.
-            /// - A code with the remedy [`Settle`](Remedy::Settle), once, if the writer's producer id no longer holds: the broker has
-            ///   lost it, or the batch has been sent to another cluster or to a partition that is gone. The next call takes a new id,
-            ///   so it stores the records again if an earlier attempt has stored them.
-            /// - [`BatchFault::NoPartition`], with the remedy [`Locate`](Remedy::Locate), if a writer for a key has not been passed to
-            ///   [`find_leader_for`](Self::find_leader_for).
+            /// - A code with the remedy [`Settle`](Remedy::Settle), once, if the writer's producer id no longer holds: the broker
+            ///   has lost it, or the batch has been sent to another cluster or to a partition that is gone. The next call takes a
+            ///   new id, so it stores the records again if an earlier attempt has stored them.
+            /// - [`BatchFault::NoPartition`], with the remedy [`Locate`](Remedy::Locate), if a writer for a key has not been passed
+            ///   to [`find_leader_for`](Self::find_leader_for).
             #[doc(alias("idempotent", "enable.idempotence"))]
             pub $($async)? fn deliver(&mut self, writer: &mut PartitionWriter<'_>) -> Result<i64, T::Error> {
                 if writer.is_empty() {
@@ -214,8 +215,8 @@ macro_rules! calls {
             /// Returns the next committed records of a partition.
             ///
             /// It asks for as many bytes as the incoming buffer has, but at least 16 KB and at most 1 MB. It asks for less after a
-            /// response that a quota has emptied, or that had more aborted transactions than fit. The broker sends the first batch even
-            /// if that is larger.
+            /// response that a quota has emptied, or that had more aborted transactions than fit. The broker sends the first batch
+            /// even if that is larger.
             ///
             /// A record that does not fit in `buffer` is returned as [`StreamedRecord::TooLarge`], and skipped. Keep `reader` for
             /// the next call, also after an error.

@@ -83,9 +83,9 @@ macro_rules! cursor {
 
             /// Waits for the next item, and returns `None` at the end of the response. The first call sends the request.
             ///
-            /// After `None`, the reader has moved, or [is at the end](Self::is_at_end). If a response brings neither, as when a broker
-            /// waits for tiered storage, this sends the request again. So a later call can write too, and a cancellation during that
-            /// write closes the connection.
+            /// After `None`, the reader has moved, or [is at the end](Self::is_at_end). If a response brings neither, as when a
+            /// broker waits for tiered storage, this sends the request again. So a later call can write too, and a cancellation
+            /// during that write closes the connection.
             ///
             /// If reading times out or is cancelled, call this again to continue. A new fetch would have to receive the batch from
             /// its start, so with a timer that is shorter than a batch takes, it might never get further.
@@ -94,8 +94,8 @@ macro_rules! cursor {
             /// - [`ErrorKind::Throttled`](crate::ErrorKind::Throttled) if the previous response was throttled, or a quota has
             ///   emptied this one. After the wait, another call sends the request again. Kafka never sends a batch above ten
             ///   seconds of `consumer_byte_rate`, so for such a batch this repeats until the quota is raised.
-            /// - [`ErrorCode::OffsetNotAvailable`](crate::ErrorCode::OffsetNotAvailable), whose remedy is to wait, after ten responses
-            ///   that have not moved the reader. Another call goes on trying.
+            /// - [`ErrorCode::OffsetNotAvailable`](crate::ErrorCode::OffsetNotAvailable), whose remedy is to wait, after ten
+            ///   responses that have not moved the reader. Another call goes on trying.
             /// - The errors of the transport.
             /// - The errors of [`StreamedRecords::next`](crate::record::StreamedRecords::next), which include the broker's error
             ///   code. Each later call returns the same error, so fetch again with the same reader.

@@ -1,7 +1,7 @@
 //! Makes each call of a connection on partition 0 of a topic, for the tests with simulated and real brokers.
 //!
-//! It appends one record whole, one with a producer id, and one in chunks. Then it prints the committed values from the first offset to the end, first
-//! from `fetch` and then from `download`.
+//! It appends one record whole, one with a producer id, and one in chunks. Then it prints the committed values from the first
+//! offset to the end, first from `fetch` and then from `download`.
 
 use kafka_codec::api::constants::ListOffsetsTimestamp;
 use kafka_codec::record::{

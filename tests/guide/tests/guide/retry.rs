@@ -1,5 +1,5 @@
-//! The tutorial's `send`, as it is printed, on kafka-sim. Each offset that it returns holds its readings, and each duplicate follows
-//! an error with the remedy `Settle`.
+//! The tutorial's `send`, as it is printed, on kafka-sim. Each offset that it returns holds its readings, and each duplicate
+//! follows an error with the remedy `Settle`.
 
 use crate::link::Link;
 use crate::simulated::{Socket, World};

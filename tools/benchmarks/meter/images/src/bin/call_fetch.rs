@@ -1,4 +1,5 @@
-//! A connection's `fetch`, up to the end of the partition. Its input is the incoming buffer, and it outputs the values of the records.
+//! A connection's `fetch`, up to the end of the partition. Its input is the incoming buffer, and it outputs the values of the
+//! records.
 #![no_std]
 #![no_main]
 
