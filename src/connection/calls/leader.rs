@@ -94,7 +94,7 @@ impl LeaderSearch {
         let leader_id = match self.leader_id.take() {
             None => return Err(ErrorCode::UnknownTopicOrPartition.into()),
             Some(..0) => return Err(ErrorCode::LeaderNotAvailable.into()),
-            // Where any broker serves any partition, each response can name another leader. So the first one counts.
+            // The first response counts, since a service whose brokers all serve each partition can name another leader each time.
             Some(leader_id) => *self.named.get_or_insert(leader_id),
         };
         Ok(Progress::Done(self.node_id == Some(leader_id)))
