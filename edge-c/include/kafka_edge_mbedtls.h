@@ -10,7 +10,8 @@
  * on, Mbed TLS compares an IP address with the certificate's IP addresses. Older versions ignore those, so the
  * certificate must also list the address as a DNS name. A host name is sent as SNI, and an address is not.
  *
- * Dates: Mbed TLS checks them only if it is built with MBEDTLS_HAVE_TIME_DATE. The system's clock must then be set.
+ * Dates: Mbed TLS has to be built with MBEDTLS_HAVE_TIME_DATE, and the system's clock must be set. A device that cannot
+ * get the time leaves that option out, and defines KAFKA_EDGE_MBEDTLS_WITHOUT_DATE_CHECKS before it includes this file.
  *
  * Versions: TLS 1.3 needs Mbed TLS 3.6.1 or later. Unpatched, 3.6.6 and 4.1.0 fail if they offer TLS 1.3 to a broker
  * that has only TLS 1.2 and an RSA key. For such a broker, limit the config to TLS 1.2.
@@ -29,6 +30,10 @@
 #endif
 #ifdef CONFIG_MBEDTLS_DYNAMIC_FREE_CA_CERT
 #error "Turn off CONFIG_MBEDTLS_DYNAMIC_FREE_CA_CERT: it frees the config's CAs, so no reconnect can work"
+#endif
+
+#if !defined(MBEDTLS_HAVE_TIME_DATE) && !defined(KAFKA_EDGE_MBEDTLS_WITHOUT_DATE_CHECKS)
+#error "Expired certificates would pass: turn on MBEDTLS_HAVE_TIME_DATE or define KAFKA_EDGE_MBEDTLS_WITHOUT_DATE_CHECKS"
 #endif
 
 #ifdef __cplusplus

@@ -6,10 +6,11 @@
 
 // A handshake starts in `connector`. `records` checks the header of each record before `embedded-tls` reads it, and `provider`
 // gives that library random numbers, the client certificate with its `signer`, and the `verifier`, which checks the broker with
-// `algorithm` and `rsa`. `connection` and `fault` turn errors into causes. `authority` is `Tls::with_authority`, which has another
+// `algorithm` and `rsa`, at the time of `clock`. `connection` and `fault` turn errors into causes. `authority` is `Tls::with_authority`, which has another
 // verifier.
 mod algorithm;
 mod authority;
+mod clock;
 mod connection;
 mod connector;
 mod error;

@@ -31,7 +31,7 @@ fn generic(stack: Stack<'_>) -> impl Connect<Error = ErrorKind> {
 }
 
 fn tls(stack: Stack<'_>) -> impl Connect {
-    Tls::with_authority(embassy(stack), b"", OsRng, buffer(), buffer())
+    Tls::with_authority(embassy(stack), b"", OsRng, buffer(), buffer()).without_date_checks()
 }
 
 /// Returns the runner of a client that has a record to send.

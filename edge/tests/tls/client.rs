@@ -1,6 +1,7 @@
 //! Devices that exchange a few bytes with a [`Server`].
 
 use crate::server::{Pki, Server};
+use crate::unix_ms;
 use embassy_futures::block_on;
 use embedded_io_async::{Read, Write};
 use kafka_edge::tls::{MAX_RECORD_LEN, P256, P384, RSA, Settings};
@@ -11,8 +12,17 @@ pub(crate) const HOST: &str = "broker.test";
 /// The script that issues a certificate for [`HOST`].
 pub(crate) const BROKER: &str = "issue broker P-256 root DNS:broker.test";
 
-/// Connects, and checks that bytes come back.
+/// Sets the right time, connects, and checks that bytes come back.
 pub(crate) fn echo<C: Connect>(network: &mut C, host: &str) -> Result<(), Cause> {
+    echo_when(network, host, Some(unix_ms()))
+}
+
+pub(crate) fn echo_when<C: Connect>(
+    network: &mut C,
+    host: &str,
+    time: Option<i64>,
+) -> Result<(), Cause> {
+    time.inspect(|time| network.set_unix_time(*time));
     let result = block_on(async {
         let mut connection = network.connect(host, 9093).await?;
         let exchange = async {
@@ -37,8 +47,7 @@ pub(crate) fn echo_with(
 ) -> Result<(), Cause> {
     let (mut incoming, mut outgoing) = ([0; MAX_RECORD_LEN], [0; 1_024]);
     let mut tls = Tls::with_settings(server, settings, OsRng, &mut incoming, &mut outgoing);
-    time.inspect(|time| tls.set_unix_time(*time));
-    echo(&mut tls, host)
+    echo_when(&mut tls, host, Some(time.unwrap_or_else(unix_ms)))
 }
 
 /// Connects as a client that trusts `root`, and has all algorithms.

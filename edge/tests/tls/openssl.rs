@@ -36,6 +36,7 @@ impl OpenSsl {
     }
 
     fn echo(&self, mut network: impl Connect<Error = Cause>) -> Option<TlsFault> {
+        network.set_unix_time(crate::unix_ms());
         fault(block_on(async {
             let mut connection = network.connect(HOST, self.port).await?;
             let mut reply = [0; 5];

@@ -12,15 +12,9 @@ use rustls_pki_types::{CertificateDer, alg_id};
 ///
 /// The common name does not count. A chain can have up to six intermediates. As in rustls, it is refused if it has a name
 /// constraint on directory names, or a critical extension that `rustls-webpki` does not know, such as certificate policies.
-///
-/// # Dates
-/// Once the program has [set the time](crate::Kafka::set_time), certificates have to be valid at that time. Before, an expired
-/// one is accepted, unless the program calls [`require_time`](Self::require_time).
-/// Dates are checked at each handshake, so a connection stays open when its certificate expires.
 pub struct Settings<'b> {
     pub(super) trust: Trust<'b>,
     pub(super) identity: Option<Identity<'b>>,
-    pub(super) requires_time: bool,
 }
 
 /// The CAs and algorithms that can vouch for a broker.
@@ -53,11 +47,7 @@ impl<'b> Settings<'b> {
             Some(index) => Err(SettingsError::InvalidRoot(index)),
             None if roots.is_empty() => Err(SettingsError::NoRoots),
             None if algorithms.is_empty() => Err(SettingsError::NoAlgorithms),
-            None => Ok(Self {
-                trust: Trust { roots, algorithms },
-                identity: None,
-                requires_time: false,
-            }),
+            None => Ok(Self { trust: Trust { roots, algorithms }, identity: None }),
         }
     }
 
@@ -90,13 +80,6 @@ impl<'b> Settings<'b> {
             return Err(SettingsError::KeyMismatch);
         }
         Ok(Self { identity: Some(Identity { certificate, key }), ..self })
-    }
-
-    /// Connects only once the program has [set the time](crate::Kafka::set_time), so that dates are always checked. Until then,
-    /// records wait, and the status shows [`TlsFault::TimeUnknown`](crate::TlsFault::TimeUnknown).
-    #[must_use]
-    pub fn require_time(self) -> Self {
-        Self { requires_time: true, ..self }
     }
 }
 

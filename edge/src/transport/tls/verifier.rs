@@ -92,7 +92,7 @@ impl<'a> Verifier<'a> {
         certificate: &EndEntityCert<'_>,
         intermediates: &[CertificateDer<'_>],
     ) -> Result<(), Error> {
-        // webpki always checks dates. Without a clock, it gets the first time at which all certificates of the path are valid.
+        // webpki always checks dates. To ignore them, it gets the first time at which all certificates of the path are valid.
         // Each round moves on to the start date of another one.
         let mut time = self.now.unwrap_or(UnixTime::since_unix_epoch(Duration::ZERO));
         loop {

@@ -141,6 +141,7 @@ fn records_pass_embedded_tls() {
             let settings = Settings::new(&roots, &[P256]).unwrap();
             let tcp = Tcp::new(network::Network, network::Network);
             let tls = Tls::with_settings(tcp, settings, OsRng, &mut incoming, &mut outgoing);
+            let tls = tls.without_date_checks();
             runtime.block_on(plant.serve(client, port, Network(tls)));
         });
     });

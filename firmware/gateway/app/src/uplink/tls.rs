@@ -34,8 +34,7 @@ impl Memory {
 
 /// Returns a connector that encrypts the connections of `tcp`.
 pub fn around<'m, C: Connect>(tcp: C, shared: &Shared, memory: &'m mut Memory) -> Tls<'m, C> {
-    // Until the time is known, an expired certificate would pass.
-    let mut settings = Settings::new(ROOTS, ALGORITHMS).expect("tls.ca").require_time();
+    let mut settings = Settings::new(ROOTS, ALGORITHMS).expect("tls.ca");
     if let Some((certificate, key)) = CERTIFICATE_AND_KEY {
         let key = memory.key.insert(PrivateKey::from_der(key).expect("tls.key"));
         settings = settings.client_certificate(certificate, key).expect("tls.certificate");
