@@ -24,7 +24,7 @@ use std::process::ExitCode;
 /// names records without a timestamp, and a Metadata request that can create a topic. Such a request is sent unchanged.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Args {
-    /// Address of the broker, such as `localhost:9092`
+    /// Address of the broker, such as `localhost:9092`, or a list of addresses to try in turn
     #[arg(value_name = "HOST:PORT")]
     address: String,
     /// API (`Metadata`) or API key (`3`)

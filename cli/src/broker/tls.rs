@@ -2,8 +2,7 @@
 
 use anyhow::{Context as _, Result};
 use kafka_edge::TlsFault;
-use kafka_edge::host::{Tls, TlsStream};
-use std::net::TcpStream;
+use kafka_edge::host::Tls;
 use std::path::Path;
 use std::{fs, io};
 
@@ -19,12 +18,6 @@ pub(super) fn configure(ca: Option<&Path>, cert: Option<&Path>, key: Option<&Pat
         Some(key) => format!("--cert {} --key {}", cert.display(), key.display()),
         None => format!("--cert {} without --key", cert.display()),
     })
-}
-
-/// Completes the handshake with the broker at `address`.
-pub(super) fn encrypt(tls: &Tls, stream: TcpStream, address: &str) -> io::Result<TlsStream> {
-    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
-    tls.connect(host.trim_matches(['[', ']']), stream)
 }
 
 /// Returns what the user can do about an error, if it comes from TLS.

@@ -132,6 +132,24 @@ fn missing_lists_ask_for_everything() {
 }
 
 #[test]
+fn the_address_is_a_bootstrap_list() {
+    let address = broker(&[]);
+    let closed = TcpListener::bind("127.0.0.1:0").and_then(|it| it.local_addr()).expect("a port");
+    for list in [format!("{closed}, {address}"), format!("PLAINTEXT://{address}/")] {
+        let shown = run(&["apis", &list], b"");
+        assert_eq!(shown.code, Some(0), "{list}: {}", shown.err);
+    }
+    for (list, expected) in [
+        (format!("SSL://{address}"), "add --tls"),
+        (format!("{address},a:x"), "a:x: expected an address"),
+        (",".into(), "is empty"),
+    ] {
+        let shown = run(&["apis", &list], b"");
+        assert!(shown.code != Some(0) && shown.err.contains(expected), "{list}: {}", shown.err);
+    }
+}
+
+#[test]
 fn error_codes_are_explained() {
     let address = broker(&[]);
     let body = r#"{"topics": [{"name": "missing"}], "allowAutoTopicCreation": false}"#;
