@@ -7,7 +7,7 @@ use std::io::{self, ErrorKind};
 #[cfg(not(unix))]
 use std::io::{Read, Seek, SeekFrom, Write};
 #[cfg(unix)]
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
 
@@ -57,6 +57,9 @@ impl LockedFile {
     pub(super) fn open(path: &Path) -> io::Result<Self> {
         let mut options = OpenOptions::new();
         options.read(true).write(true).create(true).truncate(false);
+        // The records may be confidential.
+        #[cfg(unix)]
+        options.mode(0o600);
         loop {
             let file = options.open(path)?;
             // A device has the length 0, so it would be taken for an empty file.

@@ -50,3 +50,13 @@ fn a_mount_point_of_format_1_is_left_untouched_and_named_as_the_cause() {
     disk.state().is_mount_point = false;
     assert_entries(&mut disk.open().unwrap(), [0]);
 }
+
+#[test]
+#[cfg(unix)]
+fn only_its_owner_can_read_a_new_store() {
+    use std::os::unix::fs::PermissionsExt;
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("store");
+    let _store = FileStore::open(&path).unwrap();
+    assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
+}
