@@ -53,6 +53,8 @@ refuses 's/^\[tls/[ssl/' "unknown field \`ssl\`"
 refuses 's/:9093/:99999/' 'must be a list such as'
 refuses "$without_tls; s|kafka-2|SASL_SSL://&|" '[tls] is missing'
 refuses 's/"127.0.0.1"/"127.0.0.1:19000"/' "the port is \`first_port\`"
+for host in 0.0.0.0 192.168.1; do refuses "s/\"127.0.0.1\"/\"$host\"/" "\`host\` must be"; done
+for server in 'a.test b.test' a.test,b.test; do refuses "s/^time_server.*/time_server = \"$server\"/" "\`time_server\` must be"; done
 refuses 's/^connections = 4/connections = 1/' "\`connections\` must be"
 refuses 's/^sockets = 32/sockets = 0/' "\`sockets\` must be"
 refuses 's/^sockets = 32/sockets = 65/' 'need SMOLTCP_IFACE_NEIGHBOR_CACHE_COUNT'

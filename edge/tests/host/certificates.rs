@@ -34,6 +34,8 @@ const FILES: &str = r#"
     { openssl ecparam -name prime256v1; openssl pkey -in client.key -traditional; } >client.sec1
     openssl pkey -in client.key -aes128 -passout pass:secret -out client.encrypted
     openssl pkey -in rsa.key -traditional -aes128 -passout pass:secret -out rsa.encrypted
+    openssl x509 -in root.pem -trustout -out root.trusted
+    openssl crl2pkcs7 -nocrl -certfile root.pem -out root.p7b
     openssl pkcs12 -export -in client.pem -inkey client.key -passout pass:secret -out client.p12
     openssl req -new -key client.key -subj /CN=old | openssl x509 -req -CA root.pem -CAkey root.key -out bare.pem
 "#;
@@ -141,7 +143,6 @@ fn the_error_says_what_is_wrong_with_a_file() {
         (file("client.der"), key, "client certificate is DER"),
         (file("client.p12"), file("client.p12"), "PKCS #12"),
         (chain, b"\xfe\xed\xfe\xed\0\0\0\x02", "Java keystore"),
-        (chain, b"\xff\xfe-\0-\0", "UTF-16"),
         (chain, &key[..100], "cut off"),
         (chain, damaged.as_bytes(), "key is malformed PEM"),
         (key, chain, "no private key"),
@@ -154,4 +155,34 @@ fn the_error_says_what_is_wrong_with_a_file() {
     }
     let error = Tls::with_authorities(file("root.der")).unwrap_err().to_string();
     assert!(error.contains("CA certificate is DER"), "{error}");
+}
+
+#[test]
+fn each_root_is_trusted_or_named_in_an_error() {
+    let text = |name| str::from_utf8(file(name)).unwrap();
+    let (first, root) = (text("other.pem"), text("root.pem"));
+    let broker = broker_with(server("broker", &TLS13, false));
+    let indented = format!("{first}  {}", root.replace('\n', "\r\n  "));
+    let utf16 = format!("\u{feff}{indented}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let with_key = [first, text("other.key"), "subject=CN = root\n", root].concat();
+    for (form, roots) in [("indented", indented.into()), ("utf16", utf16), ("key", with_key.into())]
+    {
+        let roots: Vec<u8> = roots;
+        assert_delivers(&broker, Tls::with_authorities(&roots).unwrap(), form);
+    }
+    let without_line = |line| {
+        let lines = root.split_inclusive('\n').enumerate();
+        String::from_iter(lines.filter(|(index, _)| *index != line).map(|(_, text)| text))
+    };
+    for (second, expected) in [
+        (text("root.trusted"), "is a TRUSTED CERTIFICATE"),
+        (text("root.p7b"), "is in PKCS #7"),
+        (&root[1..], "is damaged"),
+        (&root[..200], "is damaged"),
+        (&without_line(0), "is damaged"),
+        (&without_line(3), "is damaged"),
+    ] {
+        let error = Tls::with_authorities([first, second].concat().as_bytes()).unwrap_err();
+        assert!(error.to_string().starts_with(&format!("CA certificate 2 {expected}")), "{error}");
+    }
 }

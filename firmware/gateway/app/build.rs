@@ -2,7 +2,7 @@
 
 use firmware_settings::{Mechanism, Result, Sasl, Tls, Wifi, ensure};
 use kafka_codec::gateway::Brokers;
-use kafka_codec::session::bootstrap::{self, DEFAULT_PORT};
+use kafka_codec::session::bootstrap;
 use serde::Deserialize;
 use std::num::NonZeroU16;
 use std::path::Path;
@@ -51,10 +51,9 @@ impl Settings {
             self.tls.is_some() || !asks_for_tls,
             "`brokers` asks for TLS, but [tls] is missing",
         )?;
-        let parsed = bootstrap::parse(host.as_bytes(), Some(DEFAULT_PORT));
         ensure(
-            parsed.is_some_and(|(name, _)| name == host.as_bytes() && name.len() <= 253),
-            "`host` must be a host name or an IPv4 address; the port is `first_port`",
+            firmware_settings::is_host(&host),
+            "`host` must be the name or the IPv4 address at which clients reach the gateway; the port is `first_port`",
         )?;
         // A broker's port depends on this number, so another default would move the ports of existing sites.
         let max_brokers = self.max_brokers.unwrap_or(4);

@@ -1,9 +1,9 @@
 //! Reads settings, certificates and keys, as people save them.
 
-use crate::{Algorithm, Result, ensure};
+use crate::{Algorithm, Result, ensure, sections};
 use p256::pkcs8::DecodePrivateKey;
 use rustls_pki_types::pem::PemObject;
-use rustls_pki_types::{CertificateDer, PrivateKeyDer, alg_id};
+use rustls_pki_types::{PrivateKeyDer, alg_id};
 use std::fs;
 use std::path::Path;
 
@@ -22,23 +22,19 @@ pub fn certificates(path: &Path) -> Result<Vec<Certificate>> {
     if let Some(certificate) = decode(&bytes) {
         return Ok(vec![certificate]);
     }
-    let text = pem(&bytes);
-    // The parser skips a block whose first line it does not know.
-    let count = text.matches("CERTIFICATE-----").count().div_ceil(2);
-    let all = CertificateDer::pem_slice_iter(text.as_bytes()).map_while(|der| decode(&der.ok()?));
-    let all = Vec::from_iter(all);
-    ensure(count > 0, &format!("{} has no certificate in PEM or DER", path.display()))?;
-    ensure(
-        all.len() == count,
-        &format!("{} has a damaged or unsupported certificate", path.display()),
-    )?;
+    let unreadable = |fault| format!("{}: certificate {fault}", path.display());
+    let mut all = Vec::new();
+    for (der, number) in sections::certificates(&bytes).map_err(unreadable)?.iter().zip(1..) {
+        all.push(decode(der).ok_or(unreadable(format!("{number} is damaged or unsupported")))?);
+    }
+    ensure(!all.is_empty(), &format!("{} has no certificate in PEM or DER", path.display()))?;
     Ok(all)
 }
 
 /// Returns the P-256 key in a file in PEM or DER, if `certificate` is for it.
 pub fn private_key(path: &Path, certificate: &Certificate) -> Result<Vec<u8>> {
     let bytes = read(path)?;
-    let key = PrivateKeyDer::from_pem_slice(pem(&bytes).as_bytes()).ok();
+    let key = PrivateKeyDer::from_pem_slice(sections::normalize(&bytes).as_bytes()).ok();
     let key = key.or_else(|| PrivateKeyDer::try_from(bytes).ok());
     let key = key.ok_or(format!("{} has no unencrypted private key", path.display()))?;
     let der = key.secret_der();
@@ -57,23 +53,6 @@ pub fn private_key(path: &Path, certificate: &Certificate) -> Result<Vec<u8>> {
 pub fn read(path: &Path) -> Result<Vec<u8>> {
     println!("cargo::rerun-if-changed={}", path.display());
     fs::read(path).map_err(|error| format!("cannot read {}: {error}", path.display()))
-}
-
-/// Returns text in UTF-8, or in UTF-16 with a byte order mark, as Windows saves it.
-pub fn text(bytes: &[u8]) -> Option<String> {
-    let unit = match bytes {
-        [0xff, 0xfe, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] => u16::from_be_bytes,
-        _ => return String::from_utf8(bytes.to_vec()).ok(),
-    };
-    String::from_utf16(&Vec::from_iter(bytes.as_chunks().0.iter().copied().map(unit))).ok()
-}
-
-/// Undoes what editors and `cat` do to PEM: byte order marks, indentation, and two blocks in one line.
-fn pem(bytes: &[u8]) -> String {
-    let text = text(bytes).unwrap_or_else(|| String::from_utf8_lossy(bytes).into());
-    let text = text.replace('\u{feff}', "").replace("-----BEGIN ", "\n-----BEGIN ");
-    Vec::from_iter(text.split(['\r', '\n']).map(str::trim)).join("\n")
 }
 
 /// Decodes a certificate with the device's own parser.

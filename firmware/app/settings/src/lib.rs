@@ -1,9 +1,13 @@
 //! The settings that the sensor and `firmware/gateway` have in common, and the reading of their files.
 
 mod files;
+#[path = "../../../../edge/src/driver/host/tls/pem/sections.rs"]
+mod sections;
 
+use rustls_pki_types::DnsName;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use std::net::Ipv4Addr;
 use std::num::NonZeroU16;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
@@ -80,15 +84,22 @@ fn convert<S: DeserializeOwned>(
     let example = project.join("settings.example.toml");
     let bytes = files::read(&path)
         .map_err(|error| format!("{error}\nStart with a copy of {}", example.display()))?;
-    let text = files::text(&bytes).ok_or(format!("{}: save it as UTF-8", path.display()))?;
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(&bytes);
+    ensure(!is_malformed, &format!("{}: save it as UTF-8", path.display()))?;
     toml::from_str(&text)
         .map_err(|error| {
             // The error's own text quotes the line, which may have a password.
             let before = &text[..error.span().map_or(0, |span| span.start)];
-            format!("line {}: {}", before.split('\n').count(), error.message())
+            format!("line {}: {}", before.split('\n').count(), without_value(error.message()))
         })
         .and_then(|settings| code(settings, path.parent().unwrap()))
         .map_err(|error| format!("{}: {error}", path.display()))
+}
+
+/// Removes the value from a message of Serde, since it may be a password without its quotes.
+fn without_value(message: &str) -> &str {
+    let has_value = message.starts_with("invalid ") || message.starts_with("unknown variant ");
+    message.rfind("expected ").filter(|_| has_value).map_or(message, |start| &message[start..])
 }
 
 impl Tls {
@@ -161,11 +172,20 @@ impl Wifi {
 pub fn time_server(host: Option<String>, port: Option<NonZeroU16>) -> Result<String> {
     let host = host.as_deref().unwrap_or("pool.ntp.org");
     ensure(
-        !host.is_empty() && !host.contains(':'),
-        "`time_server` must be a host name or an IPv4 address; the port is `time_port`",
+        is_host(host),
+        "`time_server` must be the name or the IPv4 address of one host; the port is `time_port`",
     )?;
     let port = port.map_or(123, NonZeroU16::get);
     Ok(format!("pub const TIME_SERVER: &str = {host:?}; pub const TIME_PORT: u16 = {port};"))
+}
+
+/// Returns `true` for a name that DNS allows, or the IPv4 address of one host.
+pub fn is_host(host: &str) -> bool {
+    match host.parse::<Ipv4Addr>() {
+        Ok(ip) => !ip.is_unspecified() && !ip.is_broadcast() && !ip.is_multicast(),
+        // This refuses a last label of only digits, as in 192.168.1.
+        Err(_) => DnsName::try_from(host).is_ok(),
+    }
 }
 
 /// Returns `true` if Kafka allows a topic with this name.

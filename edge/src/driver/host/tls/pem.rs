@@ -1,5 +1,7 @@
 //! Reads certificates and keys, with errors that say what is wrong with a file.
 
+mod sections;
+
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -12,19 +14,15 @@ pub(super) fn read_certificates(
     file: &[u8],
     name: &str,
 ) -> io::Result<Vec<CertificateDer<'static>>> {
-    let certificates: Result<Vec<_>, _> =
-        CertificateDer::pem_slice_iter(normalize(file).as_bytes()).collect();
-    let error = match certificates {
-        Ok(certificates) if !certificates.is_empty() => return Ok(certificates),
-        Ok(_) => pem::Error::NoItemsFound,
-        Err(error) => error,
-    };
-    Err(unreadable(file, name, "x509", &error))
+    match sections::certificates(file) {
+        Ok(all) if all.is_empty() => Err(unreadable(file, name, "x509", &pem::Error::NoItemsFound)),
+        all => all.map_err(|fault| invalid(&format!("{name} {fault}"))),
+    }
 }
 
 /// Returns the first private key of a file.
 pub(super) fn read_key(file: &[u8], provider: &CryptoProvider) -> io::Result<Arc<dyn SigningKey>> {
-    let text = normalize(file);
+    let text = sections::normalize(file);
     // The marks of PKCS #8, and of OpenSSL's older formats.
     if text.contains("BEGIN ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED") {
         return Err(invalid(
@@ -55,13 +53,6 @@ pub(super) fn certified_key(file: &[u8], key: Arc<dyn SigningKey>) -> io::Result
     }
 }
 
-/// Removes byte order marks, and separates files that were joined without a line break. Either would hide a section.
-fn normalize(file: &[u8]) -> String {
-    String::from_utf8_lossy(file)
-        .replace('\u{feff}', "")
-        .replace("----------BEGIN ", "-----\n-----BEGIN ")
-}
-
 /// Returns the error for a file without a usable `name`. `command` is the one of OpenSSL that converts it from DER.
 fn unreadable(file: &[u8], name: &str, command: &str, error: &pem::Error) -> io::Error {
     const SEQUENCE: u8 = 0x30;
@@ -72,9 +63,6 @@ fn unreadable(file: &[u8], name: &str, command: &str, error: &pem::Error) -> io:
         ),
         (pem::Error::NoItemsFound, [0xfe, 0xed, 0xfe, 0xed, ..]) => {
             "in a Java keystore, not PEM: export it with `keytool`"
-        }
-        (pem::Error::NoItemsFound, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) => {
-            "in UTF-16: save it as UTF-8"
         }
         (pem::Error::NoItemsFound, _) => {
             let message = format!("there is no {name} in PEM: pass the content of its file");
@@ -87,6 +75,6 @@ fn unreadable(file: &[u8], name: &str, command: &str, error: &pem::Error) -> io:
     io::Error::new(ErrorKind::InvalidData, format!("the {name} is {format}"))
 }
 
-fn invalid(message: &str) -> io::Error {
+pub(super) fn invalid(message: &str) -> io::Error {
     io::Error::new(ErrorKind::InvalidData, message)
 }
