@@ -12,7 +12,7 @@ const SESSION_TIMEOUT: Time = Time::from_secs(9);
 const MAX_HOST: usize = 253;
 
 /// The brokers, by node id.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Brokers {
     endpoints: BTreeMap<i32, Endpoint>,
     /// The brokers that are down.
@@ -23,17 +23,21 @@ pub(crate) struct Brokers {
     aliases: Vec<String>,
     /// The number of connections made through aliases, which take the brokers in turn.
     alias_connections: usize,
+    /// `true` in the copy that an isolated broker keeps.
+    is_outdated: bool,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Outage {
     /// The time at which the others notice a crash, unless they have done so.
     noticed_at: Option<Time>,
     ends_at: Time,
+    /// `true` if the broker is only cut off from the others.
+    is_reachable: bool,
 }
 
 /// The host and port that a broker advertises.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Endpoint {
     pub(crate) host: String,
     pub(crate) port: i32,
@@ -87,12 +91,12 @@ impl Brokers {
     /// Returns the running broker that accepts a connection to `address`.
     pub(crate) fn dial(&mut self, address: &str) -> Option<i32> {
         if !self.aliases.iter().any(|alias| alias == address) {
-            return self.at(address).filter(|node| self.is_running(*node));
+            return self.at(address).filter(|node| self.is_reachable(*node));
         }
-        let running = self.endpoints.len() - self.outages.len();
+        let running = self.nodes().filter(|node| self.is_reachable(*node)).count();
         let turn = self.alias_connections.checked_rem(running)?;
         self.alias_connections += 1;
-        self.nodes().filter(|node| self.is_running(*node)).nth(turn)
+        self.nodes().filter(|node| self.is_reachable(*node)).nth(turn)
     }
 
     fn at(&self, address: &str) -> Option<i32> {
@@ -132,6 +136,16 @@ impl Brokers {
         !self.outages.contains_key(&node)
     }
 
+    /// Returns `true` if clients can connect to the broker.
+    pub(crate) fn is_reachable(&self, node: i32) -> bool {
+        self.outages.get(&node).is_none_or(|outage| outage.is_reachable)
+    }
+
+    /// Returns `true` if this is the view of an isolated broker, in which no record gets committed.
+    pub(crate) const fn is_outdated(&self) -> bool {
+        self.is_outdated
+    }
+
     /// Returns `true` if Metadata lists the broker. It does so for some time after a crash.
     pub(crate) fn is_listed(&self, node: i32) -> bool {
         self.outages.get(&node).is_none_or(|outage| outage.noticed_at.is_some())
@@ -145,11 +159,18 @@ impl Brokers {
     /// Stops a broker without telling the others.
     pub(crate) fn crash(&mut self, node: i32, now: Time, ends_at: Time) {
         let noticed_at = self.is_running(node).then_some(now + SESSION_TIMEOUT);
-        self.outages.insert(node, Outage { noticed_at, ends_at });
+        self.outages.insert(node, Outage { noticed_at, ends_at, is_reachable: false });
     }
 
     pub(crate) fn shut_down(&mut self, node: i32, ends_at: Time) {
-        self.outages.insert(node, Outage { noticed_at: None, ends_at });
+        self.outages.insert(node, Outage { noticed_at: None, ends_at, is_reachable: false });
+    }
+
+    /// Cuts a broker off from the others, and returns the view that it keeps.
+    pub(crate) fn isolate(&mut self, node: i32, ends_at: Time) -> Self {
+        let view = Self { is_outdated: true, ..self.clone() };
+        self.outages.insert(node, Outage { noticed_at: None, ends_at, is_reachable: true });
+        view
     }
 
     pub(crate) fn lag(&mut self, node: i32, until: Time) {

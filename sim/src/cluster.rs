@@ -443,7 +443,7 @@ impl Cluster {
     }
 
     /// Applies an effect to a broker now: [`Crash`](Effect::Crash), [`Restart`](Effect::Restart),
-    /// [`Lag`](Effect::Lag) or [`MoveLeaders`](Effect::MoveLeaders).
+    /// [`Lag`](Effect::Lag), [`Isolate`](Effect::Isolate) or [`MoveLeaders`](Effect::MoveLeaders).
     ///
     /// # Panics
     /// If there is no broker `node`, or with other effects, which need a request.

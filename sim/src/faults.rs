@@ -17,7 +17,7 @@ use std::time::Duration;
 pub struct Fault {
     /// The effect on each of these requests.
     pub effect: Effect,
-    /// The duration of a `Delay`, `Crash`, `Restart` or `Lag`. It defaults to 10 seconds.
+    /// The duration of a `Delay`, `Crash`, `Restart`, `Lag` or `Isolate`. It defaults to 10 seconds.
     pub lasts: Duration,
     /// The API of the requests that the fault meets, or `None` for all.
     pub api: Option<ApiKey>,
@@ -54,6 +54,9 @@ pub enum Effect {
     Restart,
     /// No records are copied to the broker or from it.
     Lag,
+    /// The broker loses contact with the others, which replace it as the leader. Clients still reach it, and it serves them from
+    /// the metadata and the logs that it had. It cannot replicate, so a Produce request that waits for that times out.
+    Isolate,
 }
 
 impl Fault {

@@ -41,7 +41,7 @@ pub(crate) fn process(state: &mut State, pending: &mut Pending, is_abandoned: bo
     let handled = match (sasl::stop(state, &call, api), effect) {
         (Some(outcome), _) => Ok(outcome),
         (None, Some(Effect::Refuse(error))) => Err(error),
-        _ => dispatch(state, &call, api),
+        _ => state.as_seen_by(origin.node, |state| dispatch(state, &call, api)),
     };
     if call.is_malformed() {
         return refuse_malformed(state, origin, api);

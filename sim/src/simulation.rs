@@ -237,7 +237,10 @@ impl Simulation {
         *self.requests.entry(api).or_default() += 1;
         if let Some(fault) = self.faults.hit(api, node, self.now()) {
             request.set_fault(fault);
-            if matches!(fault.effect, Effect::Restart | Effect::Lag | Effect::MoveLeaders) {
+            if matches!(
+                fault.effect,
+                Effect::Restart | Effect::Lag | Effect::Isolate | Effect::MoveLeaders
+            ) {
                 self.strike(node, fault);
             }
         }
@@ -292,7 +295,7 @@ impl Simulation {
     /// Applies a fault to a broker.
     pub(crate) fn strike(&mut self, node: i32, fault: Hit) {
         self.state_mut().strike(node, fault);
-        if !self.state.brokers.is_running(node) {
+        if !self.state.brokers.is_reachable(node) {
             self.cut_broker(node);
         }
     }

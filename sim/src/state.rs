@@ -16,6 +16,8 @@ use crate::topics::{Key, RECORD_OVERHEAD, Topic, TopicConfig, Topics, place};
 use kafka_codec::Uuid;
 use kafka_codec::api::create_topics::CreatableTopic;
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchOptions, Record, RecordBatch, encode_batch};
+use std::collections::BTreeMap;
+use std::mem;
 
 const DEFAULT_CLUSTER_ID: &str = "kafka-sim";
 
@@ -35,6 +37,8 @@ pub(crate) struct State {
     pub(crate) complaints: Complaints,
     pub(crate) fetch_quota: Quota,
     pub(crate) produce_quota: Quota,
+    /// The brokers and the topics as each isolated broker last knew them.
+    views: BTreeMap<i32, (Brokers, Topics)>,
     settings: Settings,
     cluster_id: String,
     clock: Clock,
@@ -57,6 +61,7 @@ impl State {
             complaints: Complaints::default(),
             fetch_quota: Quota::default(),
             produce_quota: Quota::default(),
+            views: BTreeMap::new(),
             cluster_id: DEFAULT_CLUSTER_ID.into(),
             clock: Clock::new(settings.begins_at),
             last_id: 0,
@@ -74,7 +79,7 @@ impl State {
     }
 
     pub(crate) fn set_cluster_id(&mut self, id: &str) {
-        if core::mem::replace(&mut self.cluster_id, id.into()) != id {
+        if mem::replace(&mut self.cluster_id, id.into()) != id {
             let names: Vec<String> = self.topics.iter().map(|topic| topic.name().into()).collect();
             for name in names {
                 let id = self.new_topic_id();
@@ -169,10 +174,29 @@ impl State {
             Effect::Crash => self.brokers.crash(node, now, until),
             Effect::Restart => self.brokers.shut_down(node, until),
             Effect::Lag => self.brokers.lag(node, until),
+            Effect::Isolate if self.brokers.is_running(node) => {
+                self.views.insert(node, (self.brokers.isolate(node, until), self.topics.clone()));
+            }
+            Effect::Isolate => {}
             Effect::MoveLeaders => self.topics.move_leaders(node, &self.brokers),
             effect => panic!("{effect:?} needs a request"),
         }
         self.topics.update(&self.brokers);
+    }
+
+    /// Runs `handle` on the cluster as the broker `node` knows it.
+    pub(crate) fn as_seen_by<T>(&mut self, node: i32, handle: impl FnOnce(&mut Self) -> T) -> T {
+        let view = self.views.remove(&node).filter(|_| !self.brokers.is_running(node));
+        let Some(view) = view else { return handle(self) };
+        let truth = self.replace_view(view);
+        let result = handle(self);
+        let view = self.replace_view(truth);
+        self.views.insert(node, view);
+        result
+    }
+
+    fn replace_view(&mut self, (brokers, topics): (Brokers, Topics)) -> (Brokers, Topics) {
+        (mem::replace(&mut self.brokers, brokers), mem::replace(&mut self.topics, topics))
     }
 
     /// Returns the topic that a request describes, without adding it to the cluster.

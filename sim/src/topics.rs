@@ -23,7 +23,7 @@ use kafka_codec::record::{BatchHeader, RecordBatch};
 use kafka_codec::{ErrorCode, Uuid};
 use std::collections::BTreeMap;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Topics {
     by_name: BTreeMap<String, Topic>,
     /// `true` if partitions were added or configured since the last [`update`](Self::update).

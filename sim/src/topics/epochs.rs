@@ -1,10 +1,10 @@
 //! The offsets at which the leader epochs of a partition begin (KIP-101, KIP-279).
 
 /// The current epoch and the earlier ones that have records, in ascending order.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Epochs(Vec<Start>);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Start {
     epoch: i32,
     offset: i64,

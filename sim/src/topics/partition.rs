@@ -11,7 +11,7 @@ use crate::error::{Result, ensure};
 use kafka_codec::ErrorCode;
 use kafka_codec::record::{BatchHeader, RecordBatch};
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Partition {
     log: Log,
     /// The replicas. The first one is the preferred leader.
@@ -111,7 +111,7 @@ impl Partition {
             }
         }
         // The high watermark does not rise while there are too few in-sync replicas.
-        if self.is_in_sync(min_in_sync) {
+        if self.is_in_sync(min_in_sync) && !brokers.is_outdated() {
             let copied = self.in_sync().map(|replica| replica.end).min();
             self.high_watermark = self.high_watermark.max(copied.unwrap_or_default());
         }

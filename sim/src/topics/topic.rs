@@ -6,7 +6,7 @@ use crate::brokers::Brokers;
 use crate::error::Result;
 use kafka_codec::{ErrorCode, Uuid};
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Topic {
     name: String,
     id: Uuid,

@@ -88,6 +88,20 @@ fn a_record_that_only_the_leader_has_is_lost_with_it() {
 }
 
 #[test]
+fn an_isolated_leader_is_replaced_and_acknowledges_nothing() {
+    let cluster = three_brokers();
+    produce(&cluster, 9092, -1, 0).unwrap();
+    cluster.strike(1, Effect::Isolate, DAY);
+    assert_eq!(cluster.leader("t", 0), Some(2));
+    let error = produce(&cluster, 9092, -1, 1).unwrap_err();
+    assert_eq!(error.downcast_ref(), Some(&ErrorCode::RequestTimedOut));
+    assert_eq!(cluster.values("t", 0), numbers(0..1));
+    cluster.advance(DAY);
+    let error = produce(&cluster, 9092, -1, 1).unwrap_err();
+    assert_eq!(error.downcast_ref(), Some(&ErrorCode::NotLeaderOrFollower));
+}
+
+#[test]
 fn a_forgotten_producer_can_double_records_and_leave_gaps() {
     let cluster = three_brokers();
     for sequence in [0, 1, 1] {
