@@ -10,6 +10,7 @@ set(KAFKA_EDGE_CODECS "gzip;snappy;lz4;zstd" CACHE STRING "The compression codec
 set(KAFKA_EDGE_FLASH_PAGE_SIZE 4096 CACHE STRING "The page size of the store: a multiple of what the chip erases")
 set(KAFKA_EDGE_FLASH_WORD_SIZE 8 CACHE STRING "The word size of the store: a multiple of what the chip writes")
 set(KAFKA_EDGE_FLASH_BUFFER_SIZE 1024 CACHE STRING "The buffer of the store, which limits the size of a record")
+set(KAFKA_SENSOR_CODECS "" CACHE STRING "The codecs that kafka-sensor reads besides Snappy and LZ4: gzip;zstd")
 set(KAFKA_SENSOR_FLASH_PAGE_SIZE 4096 CACHE STRING "The page size of kafka-sensor: a multiple of what the chip erases")
 set(KAFKA_SENSOR_FLASH_WORD_SIZE 8 CACHE STRING "The word size of kafka-sensor: a multiple of what the chip writes")
 
@@ -76,6 +77,13 @@ macro(kafka_edge_read_kconfig)
             list(APPEND KAFKA_EDGE_CODECS ${codec})
         endif()
     endforeach()
+    set(KAFKA_SENSOR_CODECS "")
+    foreach(codec gzip zstd)
+        string(TOUPPER "CONFIG_KAFKA_SENSOR_${codec}" symbol)
+        if(${symbol})
+            list(APPEND KAFKA_SENSOR_CODECS ${codec})
+        endif()
+    endforeach()
 endmacro()
 
 # Adds an interface library with the header and the archive of kafka-edge. Sets KAFKA_EDGE_ARCHIVE to the path of the archive.
@@ -94,7 +102,9 @@ endfunction()
 function(kafka_edge_add_sensor_library name)
     kafka_edge_check_size(KAFKA_SENSOR_FLASH_PAGE_SIZE 128 262144 ON)
     kafka_edge_check_size(KAFKA_SENSOR_FLASH_WORD_SIZE 1 32 ON)
-    kafka_edge_add_crate(${name} sensor FLAGS ${ARGN} VARIABLES KAFKA_SENSOR_FLASH_PAGE_SIZE KAFKA_SENSOR_FLASH_WORD_SIZE)
+    list(JOIN KAFKA_SENSOR_CODECS "," features)
+    kafka_edge_add_crate(${name} sensor FEATURES "${features}" FLAGS ${ARGN}
+        VARIABLES KAFKA_SENSOR_FLASH_PAGE_SIZE KAFKA_SENSOR_FLASH_WORD_SIZE)
     set(KAFKA_SENSOR_ARCHIVE "${archive}" PARENT_SCOPE)
 endfunction()
 

@@ -70,6 +70,9 @@ pub const KAFKA_SENSOR_ERROR_UNSUPPORTED_API: c_int = -323;
 pub const KAFKA_SENSOR_ERROR_MALFORMED: c_int = -324;
 /// SCRAM has rejected the broker's challenge, or the callback `random` has failed. The call ends at once.
 pub const KAFKA_SENSOR_ERROR_SASL: c_int = -325;
+/// A record will never be accepted, and has left the store. A call returns this once, in place of any other result. The status has
+/// the reason in `refusal`, and shows whether other records still wait.
+pub const KAFKA_SENSOR_ERROR_REFUSED: c_int = -326;
 /// A failure without a code of its own.
 pub const KAFKA_SENSOR_ERROR_OTHER: c_int = -399;
 
@@ -107,6 +110,7 @@ pub(crate) fn code_of(cause: Cause) -> c_int {
         Cause::Unsupported(_) => KAFKA_SENSOR_ERROR_UNSUPPORTED_API,
         Cause::Malformed => KAFKA_SENSOR_ERROR_MALFORMED,
         Cause::Sasl => KAFKA_SENSOR_ERROR_SASL,
+        Cause::Refused(_) => KAFKA_SENSOR_ERROR_REFUSED,
         _ => KAFKA_SENSOR_ERROR_OTHER,
     }
 }
@@ -140,5 +144,6 @@ texts! {
     KAFKA_SENSOR_ERROR_UNSUPPORTED_API => "the broker lacks a usable version of an API",
     KAFKA_SENSOR_ERROR_MALFORMED => "the peer has sent no valid response",
     KAFKA_SENSOR_ERROR_SASL => "SCRAM has rejected the broker's challenge, or has got no random bytes",
+    KAFKA_SENSOR_ERROR_REFUSED => "a record was refused for good",
     KAFKA_SENSOR_ERROR_OTHER => "another failure",
 }

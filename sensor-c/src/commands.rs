@@ -8,14 +8,14 @@ use crate::pointers::{input, output, text};
 use crate::sasl::Login;
 use core::ffi::{c_char, c_int, c_void};
 
-use kafka_sensor::Commands;
+use kafka_sensor::{Cause, Commands};
 
 /// KAFKA_SENSOR_SUBSCRIPTION_SIZE, which cbindgen.toml defines for C.
 pub(crate) const SUBSCRIPTION_SIZE: usize = 704 + 16 * size_of::<usize>();
 
 /// The command does not fit the buffer, or its whole batch is above `max_batch_bytes`.
 pub const KAFKA_SENSOR_SKIP_TOO_LARGE: c_int = 1;
-/// The whole batch is compressed.
+/// The whole batch is compressed, and needs a sensor with a buffer of `needed_size` bytes. If that is 0, the library lacks the codec.
 pub const KAFKA_SENSOR_SKIP_COMPRESSED: c_int = 2;
 /// The batch has arrived twice with the same damage, or has a format before Kafka 0.11.
 pub const KAFKA_SENSOR_SKIP_CORRUPT: c_int = 3;
@@ -25,7 +25,8 @@ pub const KAFKA_SENSOR_SKIP_TOMBSTONE: c_int = 4;
 pub const KAFKA_SENSOR_SKIP_DELETED: c_int = 5;
 /// The topic or the cluster was replaced. Reading starts again at the oldest command.
 pub const KAFKA_SENSOR_SKIP_RECREATED: c_int = 6;
-/// The log ends before the device's offset, as after an unclean election. Reading starts again at the oldest command.
+/// The log ends before the device's offset, as after an unclean election, or has other commands before it. Reading continues after
+/// `offset`, where the logs diverge. If the broker cannot tell that place, reading starts again at the oldest command.
 pub const KAFKA_SENSOR_SKIP_TRUNCATED: c_int = 7;
 
 /// A command, or the report that some were skipped. Its pointers are never NULL, and their bytes end with no NUL.
@@ -43,6 +44,8 @@ pub struct Command {
     pub value_size: usize,
     /// A KAFKA_SENSOR_SKIP_* after KAFKA_SENSOR_SKIPPED, and otherwise 0. Later releases may add reasons.
     pub skip: c_int,
+    /// After KAFKA_SENSOR_SKIP_COMPRESSED, a size of the sensor's buffer that is enough for the batch. Otherwise 0.
+    pub needed_size: u32,
 }
 
 /// Chooses the partition from which kafka_sensor_receive() reads commands. Call it after each kafka_sensor_open(). It needs no network.
@@ -97,7 +100,7 @@ pub unsafe extern "C" fn kafka_sensor_subscribe(
 /// directly after each kafka_sensor_subscribe().
 ///
 /// A new or erased device then gets only the commands that are sent after its first wake has saved the end of the partition. A saved
-/// offset still counts, and a recreated topic or a truncated log is still read from its start.
+/// offset still counts, and a recreated topic is still read from its start.
 ///
 /// Ownership: Nothing changes hands.
 #[unsafe(no_mangle)]
@@ -116,7 +119,7 @@ pub unsafe extern "C" fn kafka_sensor_start_at_newest(sensor: *mut Handle) -> c_
 /// - KAFKA_SENSOR_COMMAND: `*command` is a command.
 /// - KAFKA_SENSOR_SKIPPED: Commands cannot be read, and `command->skip` has the reason. Confirm this like a command.
 /// - KAFKA_SENSOR_OK: No record waits, and the partition is read to its end.
-/// - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their
+/// - An error: that of kafka_sensor_flush(), or else the reason why the commands are not read to their
 ///   end. An error that only an operator can fix, such as a missing permission, ends the call before the timeout, but
 ///   not until the work that it does not affect is finished.
 ///
@@ -150,7 +153,7 @@ pub unsafe extern "C" fn kafka_sensor_receive(
                 }
                 None => commands.receive(sensor, &mut link, timeout),
             };
-            *receive_cause = result.err();
+            *receive_cause = result.err().filter(|cause| !matches!(cause, Cause::Refused(_)));
             let Some(command) = result.map_err(code_of)? else { return Ok(KAFKA_SENSOR_OK) };
             room.write(Command::from(command));
             Ok(if command.value.is_ok() { KAFKA_SENSOR_COMMAND } else { KAFKA_SENSOR_SKIPPED })
@@ -187,6 +190,7 @@ impl From<kafka_sensor::Command<'_>> for Command {
             value: start(value),
             value_size: value.len(),
             skip: command.value.err().map_or(0, |skip| skip as c_int),
+            needed_size: command.need,
         }
     }
 }

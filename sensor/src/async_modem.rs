@@ -21,12 +21,8 @@ use kafka_codec::session::sasl::Mechanism;
 /// The feature `embassy-net` implements it as `EmbassyTcp`, and `examples/async_socket/mod.rs` does so for a computer.
 ///
 /// `read` has to return 0 once the peer has closed the connection. If no bytes arrive, it has to fail with
-/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and the sensor then calls it again. The sensor also
-/// repeats a `read` or `write` that fails with [`Interrupted`](ErrorKind::Interrupted). Any other error ends the
-/// connection.
-///
-/// So `write` may fail with `Interrupted` only if it has sent nothing, and can be repeated. **A stream of embedded-tls 0.19
-/// cannot: it would use a nonce again, which reveals the data.** Report each error of such a `write` as another kind.
+/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and the sensor then calls it again. It also repeats a `read` that
+/// fails with [`Interrupted`](ErrorKind::Interrupted). Any other error ends the connection, and so does each error of `write`.
 ///
 /// # Cancellation
 /// The modem's methods do not have to be cancel-safe. The sensor awaits each of them to its end, unless the program
@@ -181,7 +177,8 @@ impl<'c, 'a, F: NorFlash, B: AsMut<[u8]>, N: AsyncModem> Call<'c, 'a, F, B, N> {
                 if is_open {
                     self.close().await;
                 }
-                return self.sensor.status().cause.map_or(Ok(()), Err);
+                let waits = self.sensor.status().cause.map_or(Ok(()), Err);
+                return self.sensor.outbox.report_refusal().and(waits);
             }
             let (is_over, left) = (left.is_none(), left.unwrap_or(1));
             let input = chunk.get(..core::mem::take(&mut len)).unwrap_or_default();
@@ -219,7 +216,7 @@ impl<'c, 'a, F: NorFlash, B: AsMut<[u8]>, N: AsyncModem> Call<'c, 'a, F, B, N> {
                     self.modem.sleep(millis.min(left)).await;
                     true
                 }
-                Action::Done => return Ok(()),
+                Action::Done => return self.sensor.outbox.report_refusal(),
             };
             self.is_waiting = false;
             // An action that the timeout has cut short says nothing about the address.
@@ -267,10 +264,9 @@ async fn write_all(
         if bytes.is_empty() {
             return modem.flush().await.ok();
         }
-        match modem.write(bytes).await {
-            Ok(len @ 1..) => bytes = bytes.get(len..)?,
-            Err(error) if error.kind() == ErrorKind::Interrupted => yield_now().await,
-            _ => return None,
-        }
+        let Ok(len @ 1..) = modem.write(bytes).await else { return None };
+        bytes = bytes.get(len..)?;
+        // A modem that is always ready can still be slow.
+        yield_now().await;
     }
 }

@@ -13,6 +13,12 @@ pub struct Command<'c> {
     pub key: &'c [u8],
     /// The record's value, or the reason why there is none.
     pub value: Result<&'c [u8], Skip>,
+    /// After [`Skip::Compressed`], a size of the sensor's buffer that is enough for the batch, in bytes. It is 0 if the codec's
+    /// feature is off, and for any other command.
+    ///
+    /// If the buffer cannot even hold the compressed bytes, this assumes that each command is as large as
+    /// [its own buffer](crate::Commands::new) allows, so less may do.
+    pub need: u32,
 }
 
 /// The reason why a [`Command`] has no value.
@@ -27,8 +33,8 @@ pub enum Skip {
     /// [the limit](crate::Commands::set_max_batch_bytes). Send smaller commands or batches, or increase the buffer or
     /// the limit.
     TooLarge = 1,
-    /// The whole batch is compressed, and the sensor has no decompressor. Turn off compression in the sender, and do
-    /// not name a codec in the topic's `compression.type`.
+    /// The whole batch is compressed, and does not fit [the sensor's buffer](crate::Sensor::open_with) together with its content.
+    /// [`Command::need`] has the size that it needs. If that is 0, enable the feature `gzip` or `zstd`.
     Compressed,
     /// The batch is damaged in the same way in two downloads, or has a message format from before Kafka 0.11. Each
     /// offset of the batch is reported as a skip of its own. Check the broker's log and the topic's message format.
@@ -41,9 +47,11 @@ pub enum Skip {
     /// The topic or the cluster was replaced. Reading starts again at the oldest command, so expect commands that the
     /// device may have obeyed before.
     Recreated,
-    /// The log ends before the device's offset, as after an unclean leader election, or if a topic without an id was
-    /// recreated. Reading starts again at the oldest command, so expect commands that the device may have obeyed
-    /// before.
+    /// The log has lost commands that the device has read, as after an unclean leader election. Reading continues where the
+    /// logs diverge, which is after this offset.
+    ///
+    /// Before Kafka 2.7, or if a topic without an id was recreated, the broker cannot tell that place. Reading then starts again
+    /// at the oldest command, so expect commands that the device may have obeyed before.
     Truncated,
 }
 
@@ -59,12 +67,14 @@ impl fmt::Display for Skip {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::TooLarge => "the command or its batch is too large",
-            Self::Compressed => "the batch is compressed",
+            Self::Compressed => {
+                "the compressed batch needs a larger buffer, or the feature for its codec"
+            }
             Self::Corrupt => "the batch is corrupt",
             Self::Tombstone => "the record has no value",
             Self::Deleted => "commands were deleted before they were confirmed",
             Self::Recreated => "the topic or the cluster was replaced",
-            Self::Truncated => "the log ends before the device's offset",
+            Self::Truncated => "the log has lost commands that the device has read",
         })
     }
 }

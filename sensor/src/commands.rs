@@ -59,8 +59,8 @@ impl<'a> Commands<'a> {
     /// Call it before the first `receive` or `poll`.
     ///
     /// A new or erased device then saves the partition's end offset when it first reaches the broker, and receives only
-    /// the commands that are sent later. If the store has an offset, reading continues there. A recreated topic or a
-    /// truncated log is still read from its start.
+    /// the commands that are sent later. If the store has an offset, reading continues there. A recreated topic is still read
+    /// from its start.
     #[doc(alias("auto.offset.reset", "latest"))]
     pub const fn start_at_newest(&mut self) {
         self.inbox.starts_at_end = true;
@@ -84,8 +84,7 @@ impl<'a> Commands<'a> {
     /// the next `receive` returns the next command. To receive the unconfirmed commands again, create a new `Commands`.
     ///
     /// # Errors
-    /// If records still wait after `timeout`, the error is the reason why they wait. Otherwise, it is the reason why
-    /// the commands were not read to the end of the partition.
+    /// Those of [`Sensor::flush`]. If it has none, the reason why the commands were not read to the end of the partition.
     ///
     /// Delivering records and reading commands are retried independently, so a failure of one does not stop the other.
     /// An error that only an operator can fix, such as a missing permission, ends the call before `timeout`, but not

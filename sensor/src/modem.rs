@@ -16,12 +16,8 @@ pub(crate) const NO_SASL: Option<fn() -> Plain<'static>> = None;
 /// A link that has one connection at a time, and tells the time. TLS is its job too.
 ///
 /// `read` has to return 0 once the peer has closed the connection. If no bytes arrive, it has to fail with
-/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and the sensor then calls it again. The sensor also
-/// repeats a `read` or `write` that fails with [`Interrupted`](ErrorKind::Interrupted). Any other error ends the
-/// connection.
-///
-/// So `write` may fail with `Interrupted` only if it has sent nothing, and can be repeated. **A stream of embedded-tls 0.19
-/// cannot: it would use a nonce again, which reveals the data.** Report each error of such a `write` as another kind.
+/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and the sensor then calls it again. It also repeats a `read` that
+/// fails with [`Interrupted`](ErrorKind::Interrupted). Any other error ends the connection, and so does each error of `write`.
 pub trait Modem: Read + Write {
     /// Returns the current time.
     fn now(&mut self) -> Time;
@@ -53,10 +49,11 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     /// carry over to the next call, which connects immediately unless a broker is throttling the sensor. So wait before
     /// you call this again after an error.
     ///
-    /// `Ok` means that no record waits. The [`status`](Self::status) shows whether some were refused or lost.
+    /// `Ok` means that no record waits, and that none was refused. The [`status`](Self::status) shows whether some were lost.
     ///
     /// # Errors
-    /// The reason why records still wait after `timeout`. They stay in flash for the next call.
+    /// [`Cause::Refused`], once, if a record has been refused for good. Otherwise, the reason why records still wait after
+    /// `timeout`. They stay in flash for the next call.
     ///
     /// An error that only an operator can fix, such as a wrong password or a missing permission, ends the call at once.
     /// [`Cause`] lists these errors. A missing topic ends the call after 6 seconds of retries, since the broker may be
@@ -105,7 +102,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                 if is_open {
                     modem.close();
                 }
-                return self.status().cause.map_or(Ok(()), Err);
+                return self.outbox.report_refusal().and(self.status().cause.map_or(Ok(()), Err));
             }
             let (is_over, left) = (left.is_none(), left.unwrap_or(1));
             let input = chunk.get(..core::mem::take(&mut len)).unwrap_or_default();
@@ -137,7 +134,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                     modem.sleep(millis.min(left));
                     true
                 }
-                Action::Done => return Ok(()),
+                Action::Done => return self.outbox.report_refusal(),
             };
             // An action that the timeout has cut short says nothing about the address.
             if !works && (!self.is_connected() || timer.left(modem.now()).is_some()) {
@@ -163,10 +160,8 @@ fn write_all(
         if bytes.is_empty() {
             return modem.flush().ok();
         }
-        match modem.write(bytes) {
-            Ok(len @ 1..) => bytes = bytes.get(len..)?,
-            Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            _ => return None,
-        }
+        // A write that has failed is never repeated, since embedded-tls 0.19 would use a nonce again.
+        let Ok(len @ 1..) = modem.write(bytes) else { return None };
+        bytes = bytes.get(len..)?;
     }
 }

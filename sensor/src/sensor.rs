@@ -39,6 +39,8 @@ pub struct Sensor<'a, F, B = [u8; 512]> {
     silence: Option<Timer>,
     phase: Phase,
     pub(crate) readings: Attempts,
+    /// The number of connections that the commands have opened.
+    command_connections: u16,
     buffer: B,
 }
 
@@ -162,7 +164,7 @@ impl<'a, F: NorFlash> Sensor<'a, F> {
 impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// Opens the store like [`open`](Sensor::open), but with a buffer of any size, such as `&mut [0; 2048]`.
     ///
-    /// The buffer has to hold a request with a batch of records, or with a SASL token. SCRAM with Redpanda needs 640
+    /// The buffer has to hold a request with a batch of records, or with a SASL token, and a compressed batch of commands together with its content. SCRAM with Redpanda needs 640
     /// bytes. The buffer also limits the size of a record's value, in bytes:
     ///
     /// ```text
@@ -190,6 +192,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
             outbox,
             buffer,
             readings: Attempts::new(),
+            command_connections: 0,
             silence: None,
             phase: Phase::Asleep,
         })

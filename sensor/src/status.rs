@@ -132,6 +132,9 @@ pub enum Cause {
     ///   correct the settings.
     /// - `InvalidTopicException`, `InvalidRequiredAcks` or `UnsupportedForMessageFormat`: check the configuration of
     ///   the topic and the broker.
+    ///
+    /// `FencedLeaderEpoch` means that the brokers that respond have older metadata than the sensor has seen. If it persists because
+    /// the cluster was restored from a backup, create the topic of the commands again.
     Broker(ErrorCode),
     /// The broker supports no version of this API that the sensor can use.
     ///
@@ -147,6 +150,11 @@ pub enum Cause {
     ///
     /// The call returns early. Check the settings of the mechanism, and that the peer is the intended broker.
     Sasl,
+    /// A record will never be accepted, for this reason, and has left the store. Later records are delivered as usual.
+    ///
+    /// `flush` or `receive` returns this once, in place of any other result. The [`Status`] has the number of such records, and
+    /// shows whether others still wait. Check the record's size, and the rules of the topic.
+    Refused(ErrorCode),
 }
 
 /// The reason why records are [uncertain](Status::uncertain).
@@ -251,6 +259,7 @@ impl fmt::Display for Cause {
             Self::TimedOut => "the time ran out before the broker responded",
             Self::Throttled => "the broker has asked for a pause",
             Self::Broker(code) => return write!(f, "the broker responds with {code}"),
+            Self::Refused(code) => return write!(f, "a record was refused for good with {code}"),
             Self::Unsupported(api) => {
                 return write!(f, "the broker lacks a usable version of {api}");
             }

@@ -139,7 +139,7 @@ impl Rig {
             assert!(self.stream.borrow().is_none());
             return Err(result);
         }
-        let Command { offset, key, key_size, value, value_size, skip } = command;
+        let Command { offset, key, key_size, value, value_size, skip, .. } = command;
         assert_eq!(result, if skip == 0 { KAFKA_SENSOR_COMMAND } else { KAFKA_SENSOR_SKIPPED });
         let text = |start: *const c_void, size| {
             assert!(start.addr() > 4096);

@@ -10,13 +10,15 @@ use crate::status::Cause;
 use crate::store::{Route, Tail};
 use kafka_codec::api::constants::IsolationLevel;
 use kafka_codec::api::fetch::{
-    AbortedTransaction, FetchPartition, FetchRequest, FetchTopic, PartitionData,
+    AbortedTransaction, EpochEndOffset, FetchPartition, FetchRequest, FetchTopic, PartitionData,
 };
 use kafka_codec::api::metadata::{MetadataResponsePartition, MetadataResponseTopic};
 use kafka_codec::{ApiKey, ErrorCode, EventKind, Pinned, Uuid, compose};
 
 /// The first version of Fetch that names a topic by its id.
 const FETCH_BY_ID: u8 = 13;
+/// A leader that was replaced can go on responding without an error. So one in this number of connections asks another broker first.
+const CONNECTIONS_PER_CHECK: u32 = 32;
 
 pub(super) type Fetch<'a> = Pinned<FetchRequest<'a>, 4, FETCH_BY_ID>;
 
@@ -40,6 +42,9 @@ pub(crate) trait Reader {
     /// Moves the route on to the next address.
     fn skip_address(&mut self, config: &Config<'_>);
 
+    /// Prepares the route for a new connection. `number` differs from one connection to the next.
+    fn prepare_route(&mut self, config: &Config<'_>, number: u32);
+
     /// Ends the current receive loop.
     fn end_loop(&mut self);
 
@@ -56,8 +61,14 @@ pub(crate) trait Reader {
 
     fn write_fetch(&mut self, connection: &Connection, out: &mut [u8]) -> Result<Output, Cause>;
 
-    /// Takes a field of a response. Returns `false` if the rest is not worth its download.
-    fn handle(&mut self, step: Step, event: &EventKind<'_>, response: &mut Response) -> bool;
+    /// Takes a field of a response. Returns `false` if the rest is not worth its download. `buffer` is the sensor's.
+    fn handle(
+        &mut self,
+        step: Step,
+        event: &EventKind<'_>,
+        response: &mut Response,
+        buffer: &mut [u8],
+    ) -> bool;
 
     /// Acts on a complete response. Returns `false` if the leader is another broker.
     fn conclude(
@@ -98,6 +109,15 @@ impl Reader for Inbox<'_> {
         self.saved.route.skip(config);
     }
 
+    fn prepare_route(&mut self, config: &Config<'_>, number: u32) {
+        let route = &mut self.saved.route;
+        if number.is_multiple_of(CONNECTIONS_PER_CHECK) && route.versions().is_some() {
+            let turn = (number / CONNECTIONS_PER_CHECK) as u8;
+            self.usual_turn = Some(core::mem::replace(&mut route.turn, turn));
+            route.skip(config);
+        }
+    }
+
     fn end_loop(&mut self) {
         self.is_asleep = true;
     }
@@ -135,9 +155,12 @@ impl Reader for Inbox<'_> {
         let pinned = Fetch::new(self.fetch_version(connection).into())
             .map_err(|_| Cause::Unsupported(ApiKey::FETCH))?;
         let max_bytes = self.begin_fetch() as i32;
+        // From version 12 on, a new leader tells where its log leaves the old one.
+        let is_new_leader = self.checked_epoch < self.leader_epoch && pinned.version() >= 12;
         let partitions = [compose!(FetchPartition {
             partition: self.partition as i32,
-            current_leader_epoch: self.saved.leader_epoch,
+            current_leader_epoch: self.leader_epoch,
+            last_fetched_epoch: if is_new_leader { self.checked_epoch } else { -1 },
             fetch_offset: self.offset(),
             partition_max_bytes: max_bytes
         })];
@@ -154,23 +177,30 @@ impl Reader for Inbox<'_> {
         output(pinned.encode_request(connection.sent, CLIENT_ID, request, out))
     }
 
-    fn handle(&mut self, step: Step, event: &EventKind<'_>, response: &mut Response) -> bool {
+    fn handle(
+        &mut self,
+        step: Step,
+        event: &EventKind<'_>,
+        response: &mut Response,
+        buffer: &mut [u8],
+    ) -> bool {
         use EventKind::*;
         match (step, *event) {
             (Step::Metadata, Array(field, count)) if field == MetadataResponseTopic::partitions => {
                 response.partition = Some(self.partition).filter(|index| *index < count);
-                self.saved.leader_epoch = -1;
+                self.leader_epoch = -1;
             }
             (Step::Metadata, I32(MetadataResponsePartition::leader_epoch, epoch))
                 if response.partition == Some(response.subject as u32) =>
             {
-                self.saved.leader_epoch = epoch
+                self.leader_epoch = epoch
             }
             (Step::Commands, I16(PartitionData::error_code, code)) => response.error = code,
             (
                 Step::Commands,
                 I64(PartitionData::high_watermark | PartitionData::last_stable_offset, end @ 0..),
             ) => self.fetch.stable_end = end,
+            (Step::Commands, I64(EpochEndOffset::end_offset, end)) => self.fetch.epoch_end = end,
             (Step::Commands, I64(AbortedTransaction::producer_id, id)) => {
                 self.note_aborted_producer(id)
             }
@@ -178,7 +208,7 @@ impl Reader for Inbox<'_> {
                 self.note_aborted_offset(offset)
             }
             (Step::Commands, Records(PartitionData::records, chunk)) if response.error == 0 => {
-                return self.read(chunk);
+                return self.read(chunk, buffer);
             }
             _ => {}
         }
@@ -208,10 +238,16 @@ impl Reader for Inbox<'_> {
                 self.saved.route.set_versions(None)
             }
             (Step::Metadata, ErrorCode::None) => {
-                self.set_log(&connection.response.log()?);
+                self.set_log(&connection.response.log()?)?;
                 // Until this connection has confirmed the leader, the epoch may be another broker's.
                 self.saved.route.set_versions(None);
                 let knowledge = connection.follow_leader(&mut self.saved.route, config, host)?;
+                // A check that finds the same leader leaves nothing to save, and so does not wear the flash.
+                if let Some(turn) =
+                    self.usual_turn.take_if(|_| knowledge == Some(Knowledge::Leader))
+                {
+                    self.saved.route.turn = turn;
+                }
                 connection.command_knowledge = knowledge.unwrap_or(Knowledge::Nothing);
                 return Ok(knowledge.is_some());
             }

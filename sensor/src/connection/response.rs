@@ -65,7 +65,7 @@ pub(crate) struct Response {
     pub(super) text_len: usize,
     /// The records of the batch that the broker has named as invalid.
     pub(super) at_fault: RecordSet,
-    search: Search,
+    pub(super) search: Search,
 }
 
 impl Response {
@@ -258,7 +258,10 @@ impl Connection {
                 }
                 _ => {}
             }
-            if reader.as_mut().is_some_and(|reader| !reader.handle(step, &event.kind, response)) {
+            if reader
+                .as_mut()
+                .is_some_and(|reader| !reader.handle(step, &event.kind, response, buffer))
+            {
                 return Ok(Some(Input::Leave));
             }
         }

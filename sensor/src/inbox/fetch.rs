@@ -1,7 +1,9 @@
 //! Reads the commands from one Fetch response. What does not fit the buffer, or cannot be judged yet, is fetched again.
 
 use super::Inbox;
+use super::packed::{self, Unpacked};
 use crate::command::Skip;
+use crate::config::RECORD_OVERHEAD;
 use crate::status::Cause;
 use crate::store::fingerprint;
 use kafka_codec::Chunk;
@@ -15,6 +17,8 @@ pub(crate) struct Fetch {
     progress: Progress,
     /// The offset before which all transactions have ended, or -1.
     pub(crate) stable_end: i64,
+    /// The offset at which the leader's log leaves the epoch that the request has named, or -1.
+    pub(crate) epoch_end: i64,
     // The list of aborted transactions comes before the records, and can have any size. These three stand in for it. They
     // tell the fate of one producer's batches. For another producer, the same records are fetched again.
     /// `true` if the list's current entry belongs to `Inbox::producer`.
@@ -34,6 +38,8 @@ pub(crate) struct Fetch {
     /// The offset of the current record, or before the first one, of the batch.
     offset: i64,
     skip: Option<Skip>,
+    /// The header of the batch, if it is compressed and its records belong into the buffer.
+    packed: Option<BatchHeader>,
     /// `true` if the next request will differ from this one.
     has_advanced: bool,
     decoder: RecordDecoder,
@@ -55,6 +61,7 @@ impl Fetch {
             decoder: RecordDecoder::new(),
             progress: Progress::Reading,
             stable_end: -1,
+            epoch_end: -1,
             is_own_entry: false,
             first_aborted: i64::MAX,
             first_own_aborted: Some(i64::MAX),
@@ -65,6 +72,7 @@ impl Fetch {
             is_full: false,
             offset: 0,
             skip: None,
+            packed: None,
             has_advanced: false,
         }
     }
@@ -101,14 +109,15 @@ impl Inbox<'_> {
         }
     }
 
-    /// Reads a chunk of the records. Returns `false` if the rest of the response is not worth its download.
-    pub(crate) fn read(&mut self, chunk: Chunk<'_>) -> bool {
+    /// Reads a chunk of the records. Returns `false` if the rest of the response is not worth its download. `window` is the
+    /// sensor's buffer.
+    pub(crate) fn read(&mut self, chunk: Chunk<'_>, window: &mut [u8]) -> bool {
         let mut input = chunk.bytes;
         self.fetch.len = self.fetch.len.max(chunk.total());
         self.fetch.digest = fingerprint(self.fetch.digest, input);
         while self.fetch.progress == Progress::Reading {
             match self.fetch.decoder.next(&mut input) {
-                Ok(Some(event)) => self.handle(&event),
+                Ok(Some(event)) => self.handle(&event, window),
                 Ok(None) => break,
                 Err(_) => self.fetch.progress = Progress::Corrupt,
             }
@@ -116,11 +125,45 @@ impl Inbox<'_> {
         self.fetch.progress != Progress::Abandoned
     }
 
-    fn handle(&mut self, event: &RecordEvent<'_>) {
+    fn handle(&mut self, event: &RecordEvent<'_>, window: &mut [u8]) {
+        match (event, &self.fetch.packed) {
+            (RecordEvent::Batch(header), _) => self.begin_batch(header),
+            (RecordEvent::Compressed(chunk), Some(header)) => packed::gather(header, chunk, window),
+            (RecordEvent::BatchEnd(_), _) => match self.unpack(window) {
+                Some(()) => self.end_batch(),
+                None => self.fetch.progress = Progress::Corrupt,
+            },
+            _ => self.take_part(event),
+        }
+    }
+
+    /// Reads the records of a compressed batch that has ended, or reports it. Returns `None` if it is malformed.
+    fn unpack(&mut self, window: &mut [u8]) -> Option<()> {
+        let Some(header) = self.fetch.packed.take() else { return Some(()) };
+        let max_record_len = self.queue.capacity() + RECORD_OVERHEAD - super::HEADER_LEN;
+        match packed::decompress(&header, window, max_record_len as u32) {
+            Unpacked::Batch(header, records) => {
+                let mut decoder = RecordDecoder::new().without_crc_checks();
+                let mut has_ended = false;
+                for mut input in [&header, records] {
+                    while let Some(event) = decoder.next(&mut input).ok()? {
+                        has_ended = matches!(event, RecordEvent::BatchEnd(_));
+                        self.take_part(&event);
+                    }
+                }
+                return has_ended.then_some(());
+            }
+            Unpacked::Needs(need) => self.skip_batch(Skip::Compressed, need),
+            Unpacked::Malformed => return None,
+        }
+        Some(())
+    }
+
+    /// Takes a part of a record.
+    #[inline(never)] // Plain and compressed batches share it.
+    fn take_part(&mut self, event: &RecordEvent<'_>) {
         let fetch = &mut self.fetch;
         match event {
-            RecordEvent::Batch(header) => self.begin_batch(header),
-            RecordEvent::BatchEnd(_) => self.end_batch(),
             _ if !fetch.takes_records => {}
             RecordEvent::Record(record) => {
                 (fetch.offset, fetch.skip) = (record.offset, None);
@@ -129,7 +172,7 @@ impl Inbox<'_> {
             RecordEvent::Key(Some(chunk)) => self.queue.write(chunk.bytes, true),
             RecordEvent::Value(Some(chunk)) => self.queue.write(chunk.bytes, false),
             RecordEvent::Value(None) => fetch.skip = Some(Skip::Tombstone),
-            RecordEvent::RecordEnd => self.push(),
+            RecordEvent::RecordEnd => self.push(0),
             _ => {}
         }
     }
@@ -161,33 +204,40 @@ impl Inbox<'_> {
 
         // Brokers send the first batch whole, whatever the request allows. Two sizes have to agree, since neither has a checksum.
         let is_too_large = fetch.len.min(header.batch_length as u32) > self.max_batch_bytes;
-        if fetch.takes_records
-            && (is_too_large || header.attributes.compression() != Compression::None)
-        {
-            fetch.skip = Some(if is_too_large { Skip::TooLarge } else { Skip::Compressed });
-            fetch.offset = last_offset;
-            self.queue.begin();
-            self.push();
-            if self.fetch.is_full {
-                // The offset must not pass commands before their report.
-                self.fetch.batch_end = self.next.offset;
-            }
-        }
+        let is_compressed = header.attributes.compression() != Compression::None;
+        fetch.packed = (fetch.takes_records && is_compressed).then_some(*header);
         if is_too_large {
+            if fetch.takes_records {
+                self.skip_batch(Skip::TooLarge, 0);
+            }
             self.end_batch();
             self.fetch.progress = Progress::Abandoned;
         }
     }
 
-    fn push(&mut self) {
+    /// Puts one report in place of all commands of the batch.
+    fn skip_batch(&mut self, skip: Skip, need: u32) {
+        self.fetch.offset = self.fetch.batch_end - 1;
+        self.fetch.skip = Some(skip);
+        self.queue.begin();
+        self.push(need);
+        if self.fetch.is_full {
+            // The offset must not pass commands before their report.
+            self.fetch.batch_end = self.next.offset;
+        }
+    }
+
+    fn push(&mut self, need: u32) {
         let fetch = &mut self.fetch;
-        if fetch.offset >= self.next.offset && !self.queue.push(fetch.offset, fetch.skip) {
+        if fetch.offset >= self.next.offset && !self.queue.push(fetch.offset, fetch.skip, need) {
             (fetch.batch_end, fetch.takes_records, fetch.is_full) = (fetch.offset, false, true);
         }
     }
 
     fn end_batch(&mut self) {
         self.queue.release();
+        // Records only come from a log that has the offset, even if the rest of the response gets lost.
+        self.checked_epoch = self.leader_epoch;
         if self.fetch.batch_end > self.next.offset {
             (self.next.offset, self.suspect) = (self.fetch.batch_end, None);
             self.fetch.has_advanced = true;
@@ -200,10 +250,17 @@ impl Inbox<'_> {
 
     /// Takes the end of a response without an error.
     pub(crate) fn end_fetch(&mut self) -> Result<(), Cause> {
-        let Fetch { stable_end, progress, digest, len, has_advanced, .. } = self.fetch;
+        let Fetch { stable_end, epoch_end, progress, digest, len, has_advanced, .. } = self.fetch;
         if stable_end < 0 {
             return Err(Cause::Malformed);
         }
+        self.checked_epoch = self.leader_epoch;
+        if (0..self.next.offset).contains(&epoch_end) {
+            self.report(epoch_end - 1, Skip::Truncated);
+            return Ok(());
+        }
+        // A response with the end of an epoch has no records.
+        let has_advanced = has_advanced || epoch_end >= 0;
         let is_first = self.end.is_none();
         self.end.get_or_insert(stable_end);
         if has_advanced || self.next.offset >= stable_end {

@@ -3,6 +3,7 @@
 use crate::command::{Command, Skip};
 
 /// The size of the bytes before each key: the offset, the number of a [`Skip`] or 0, and the sizes of the key and the value.
+/// A compressed batch that is skipped has the size that it needs in place of those.
 pub(crate) const HEADER_LEN: usize = 13;
 
 pub(super) struct Queue<'a> {
@@ -49,9 +50,10 @@ impl<'a> Queue<'a> {
         *if is_key { &mut self.key_len } else { &mut self.value_len } += bytes.len();
     }
 
-    /// Completes the next command. Returns `false` if it has to wait until the buffer is empty.
+    /// Completes the next command. Returns `false` if it has to wait until the buffer is empty. `need` is 0 unless the command
+    /// is [`Skip::Compressed`].
     #[inline(never)] // Its two callers share it.
-    pub(super) fn push(&mut self, offset: i64, mut skip: Option<Skip>) -> bool {
+    pub(super) fn push(&mut self, offset: i64, mut skip: Option<Skip>, need: u32) -> bool {
         let (mut key_len, mut value_len) = (self.key_len, self.value_len);
         self.begin();
         if HEADER_LEN + key_len + value_len > self.capacity() {
@@ -67,8 +69,7 @@ impl<'a> Queue<'a> {
             return false;
         };
         (*front, *number) = (offset.to_le_bytes(), skip.map_or(0, |skip| skip as u8));
-        ([*k0, *k1], [*v0, *v1]) =
-            ((key_len as u16).to_le_bytes(), (value_len as u16).to_le_bytes());
+        [*k0, *k1, *v0, *v1] = (need | key_len as u32 | (value_len as u32) << 16).to_le_bytes();
         self.filled = end;
         true
     }
@@ -84,10 +85,16 @@ impl<'a> Queue<'a> {
         else {
             return None;
         };
-        let (key, rest) = rest.split_at_checked(u16::from_le_bytes([*k0, *k1]).into())?;
-        let value = rest.get(..u16::from_le_bytes([*v0, *v1]).into())?;
+        let (skip, sizes) = (Skip::from_number(*number), u32::from_le_bytes([*k0, *k1, *v0, *v1]));
+        let (need, sizes) = if skip == Some(Skip::Compressed) { (sizes, 0) } else { (0, sizes) };
+        let (key, rest) = rest.split_at_checked((sizes as u16).into())?;
+        let value = rest.get(..(sizes >> 16) as usize)?;
         self.taken += HEADER_LEN + key.len() + value.len();
-        let value = Skip::from_number(*number).map_or(Ok(value), Err);
-        Some(Command { offset: i64::from_le_bytes(*offset), key, value })
+        Some(Command {
+            offset: i64::from_le_bytes(*offset),
+            key,
+            value: skip.map_or(Ok(value), Err),
+            need,
+        })
     }
 }

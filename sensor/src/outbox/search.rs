@@ -21,6 +21,7 @@ pub(crate) struct Search {
     crc: BatchCrc,
     /// `true` after a corrupt batch, which has to be fetched again.
     is_spoiled: bool,
+    pub(crate) has_records: bool,
 }
 
 impl Search {
@@ -29,6 +30,7 @@ impl Search {
             batches: BatchScanner::new(),
             crc: BatchCrc::new(&[0; BATCH_HEADER_LEN]),
             is_spoiled: false,
+            has_records: false,
         }
     }
 }
@@ -42,6 +44,7 @@ impl<F: NorFlash> Outbox<'_, F> {
     /// Reads a chunk of the fetched records. Returns `false` if the rest of the response is not worth its download.
     pub(crate) fn scan(&mut self, search: &mut Search, mut input: &[u8]) -> bool {
         if !input.is_empty() {
+            search.has_records = true;
             self.spend(input.len() as u32);
         }
         // Until a header is complete, it may be that of the batch.
@@ -80,16 +83,24 @@ impl<F: NorFlash> Outbox<'_, F> {
     }
 
     /// Takes the end of a Fetch response. `log_end` includes the records that are not replicated yet, if `is_exact`.
+    /// `has_records` is also `true` if a quota has withheld them.
     pub(crate) fn handle_fetch(
         &mut self,
         code: ErrorCode,
         log_end: i64,
+        has_records: bool,
         is_exact: bool,
     ) -> Result<(), Cause> {
         let progress = self.store.progress();
         match code {
             ErrorCode::None if self.batch != Batch::InDoubt => {}
-            ErrorCode::None if progress.offset < log_end => self.spend(RESPONSE_BYTES),
+            ErrorCode::None if progress.offset < log_end => {
+                self.spend(RESPONSE_BYTES);
+                // A leader that was replaced never replicates the batch, so another broker has to be asked.
+                if !has_records {
+                    return Err(Cause::TimedOut);
+                }
+            }
             ErrorCode::None if progress.has_gap() => self.end_search(Doubt::LogGap),
             ErrorCode::None if !is_exact => self.end_search(Doubt::OldBroker),
             ErrorCode::None => self.batch = Batch::Absent,

@@ -10,9 +10,10 @@ use crate::connection::{Connection, Input, Output, Reader, shares_address};
 use crate::party::{Attempts, Failure, MISSING_TOPIC, Party, needs_person};
 use crate::status::Cause;
 use crate::store::{Route, Unsaved, fingerprint};
-use crate::time::{Time, Timer};
+use crate::time::{Time, Timer, ticks};
 use core::ops::Range;
 use embedded_storage::nor_flash::NorFlash;
+use kafka_codec::ErrorCode;
 use kafka_codec::session::sasl::Mechanism;
 
 /// The wait of a party that has no work.
@@ -274,7 +275,16 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             store.route_mut().restart(config);
         }
         let (versions, attempts) = match (party, reader) {
-            (Party::Commands, Some(reader)) => (reader.route().versions(), reader.attempts()),
+            (Party::Commands, Some(reader)) => {
+                self.command_connections = self.command_connections.wrapping_add(1);
+                // A count begins again after each deep sleep, so the time of day takes its place if there is one.
+                let number = match ticks(now.timestamp()) {
+                    0 => self.command_connections.into(),
+                    ticks => fingerprint(ticks, config.device_id),
+                };
+                reader.prepare_route(config, number);
+                (reader.route().versions(), reader.attempts())
+            }
             _ => (store.route().versions(), &mut self.readings),
         };
         let first = matches!(self.phase, Phase::Asleep).then_some(party);
@@ -404,7 +414,16 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             give_turn(party.other(), reader.as_deref_mut());
             match (party, reader.as_deref_mut()) {
                 (Party::Commands, Some(reader)) => reader.skip_address(config),
-                _ => self.outbox.store.route_mut().skip(config),
+                (_, reader) => {
+                    // A leader that cannot replicate may have been replaced, and then sends no commands and no error.
+                    if let (Cause::Broker(ErrorCode::RequestTimedOut), Some(reader)) =
+                        (cause, reader)
+                        && shares_address(&self.outbox, reader.route())
+                    {
+                        reader.skip_address(config);
+                    }
+                    self.outbox.store.route_mut().skip(config);
+                }
             }
         }
         self.phase = Phase::Idle;

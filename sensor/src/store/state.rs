@@ -120,6 +120,7 @@ saved! {
         pub(crate) confirmed: Place,
         /// `true` if it is their turn for the next connection, and not that of the readings.
         pub(crate) has_turn: bool,
+        /// The epoch of a leader whose log has the confirmed place.
         pub(crate) leader_epoch: i32,
         pub(crate) route: Route,
     }

@@ -242,8 +242,9 @@ fn only_committed_transactions_come() {
 fn what_cannot_be_read_is_reported_in_its_place() {
     let (mut log, long) = (Log::default(), "x".repeat(52));
     log.post(&["a", &long, &long[1..], "b"]);
-    let mut batch = RecordBatchMut::decode(log.post(&["gzip", "gzip"])).unwrap();
-    let attributes = batch.as_batch().unwrap().attributes().with_compression(Compression::Gzip);
+    let mut batch = RecordBatchMut::decode(log.post(&["unknown", "codec"])).unwrap();
+    let attributes =
+        batch.as_batch().unwrap().attributes().with_compression(Compression::from_id(7));
     batch.set_attributes(attributes).update_crc();
     let with_key = |key, value| Record { key: Some(key), value, ..Record::default() };
     log.append(
@@ -276,6 +277,16 @@ fn what_cannot_be_read_is_reported_in_its_place() {
         ];
         assert_eq!(log.read(&chip(), 64, chunk_len).0, expected);
     }
+}
+
+#[test]
+fn a_batch_that_cannot_be_decompressed_is_corrupt() {
+    let mut log = Log::default();
+    let mut batch = RecordBatchMut::decode(log.post(&["not", "LZ4"])).unwrap();
+    let attributes = batch.as_batch().unwrap().attributes().with_compression(Compression::Lz4);
+    batch.set_attributes(attributes).update_crc();
+    log.post(&["a"]);
+    assert_eq!(log.read(&chip(), 64, 7).0, ["Corrupt 0", "Corrupt 1", "a"]);
 }
 
 #[test]

@@ -317,8 +317,8 @@ fn other_tasks_run_even_if_the_modem_never_waits() {
         let mut before = cluster.now();
         loop {
             let result = drop_after(1, &mut future);
-            // An interrupted write follows each one that takes bytes, and each takes 100 ms.
-            assert!(cluster.now() - before <= Duration::from_millis(250));
+            // Each write takes 100 ms.
+            assert!(cluster.now() - before <= Duration::from_millis(150));
             before = cluster.now();
             if let Some(result) = result {
                 break result.unwrap();

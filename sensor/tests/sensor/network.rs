@@ -265,7 +265,19 @@ fn a_large_buffer_drains_a_backlog_over_a_slow_link() {
 }
 
 #[test]
-fn slow_and_interrupted_writes_end_at_the_timeout() {
+fn an_interrupted_write_ends_the_connection() {
+    let (cluster, flash) = (cluster(), chip());
+    wake(&CONFIG, &flash, &cluster, &["1"]);
+    let (mut sensor, mut link) = (boot(&CONFIG, &flash), Link::new(&cluster));
+    link.interrupted_write = Some(1);
+    sensor.send(b"2").unwrap();
+    let before = cluster.traffic().connections;
+    assert_eq!(sensor.flush(&mut link, MINUTE), Ok(()));
+    assert_eq!((cluster.traffic().connections - before, log(&cluster).concat()), (2, "12".into()));
+}
+
+#[test]
+fn slow_writes_end_at_the_timeout() {
     let (cluster, flash) = (cluster(), chip());
     wake(&CONFIG, &flash, &cluster, &["1"]);
     let (mut sensor, mut link, start) = (boot(&CONFIG, &flash), Link::new(&cluster), cluster.now());

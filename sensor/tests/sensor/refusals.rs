@@ -231,3 +231,19 @@ fn refusals_of_both_topics_end_the_wake_on_a_slow_link_with_dead_addresses() {
         }
     }
 }
+
+#[test]
+fn a_refused_reading_fails_one_call() {
+    let (cluster, partition) = cluster_for(Settings::default(), true);
+    cluster.configure_topic(TOPIC, "max.message.bytes", "200");
+    let (sensor, link) = (&mut boot(&CONFIG, &chip()), &mut Link::new(&cluster));
+    let refused = Err(Cause::Refused(ErrorCode::MessageTooLarge));
+    [&[b'x'; 250][..], b"1"].iter().for_each(|value| sensor.send(value).unwrap());
+    assert_eq!([sensor.flush(link, MINUTE), sensor.flush(link, MINUTE)], [refused, Ok(())]);
+
+    sensor.send(&[b'x'; 250]).unwrap();
+    post(&cluster, partition, &["on"]);
+    assert_eq!(receive(sensor, link, partition, 64, MINUTE), (vec!["on".into()], refused));
+    assert_eq!(receive(sensor, link, partition, 64, MINUTE), (vec![], Ok(())));
+    assert_eq!((log(&cluster).concat(), sensor.status().refused), ("1".into(), 2));
+}

@@ -66,8 +66,11 @@ pub(crate) fn wake(
 ) -> Status {
     let mut sensor = boot(config, flash);
     values.iter().for_each(|value| sensor.send(value.as_bytes()).unwrap());
-    flush(&mut sensor, cluster).unwrap();
-    sensor.status()
+    let (refused, result) = (sensor.status().refused, flush(&mut sensor, cluster));
+    let status = sensor.status();
+    let refusal = status.refusal.filter(|_| status.refused > refused);
+    assert_eq!((result.err(), status.waiting), (refusal.map(Cause::Refused), 0));
+    status
 }
 
 pub(crate) fn flush<F: NorFlash, B: AsMut<[u8]>>(
@@ -126,8 +129,10 @@ pub(crate) struct Link<'c> {
     timeout: Duration,
     /// The error of the clock in milliseconds, or `None` without a clock.
     pub(crate) skew: Option<i64>,
-    /// `true` if each write takes 100 ms, and either takes 8 bytes or is interrupted.
+    /// `true` if each write takes 100 ms, and takes 8 bytes.
     pub(crate) trickles: bool,
+    /// The number of the write that is interrupted.
+    pub(crate) interrupted_write: Option<usize>,
     /// `true` if each read takes a millisecond, and returns at most 8 bytes.
     pub(crate) reads_slowly: bool,
     pub(crate) writes: usize,
@@ -142,6 +147,7 @@ impl<'c> Link<'c> {
             timeout: MINUTE,
             skew: Some(0),
             trickles: false,
+            interrupted_write: None,
             reads_slowly: false,
             writes: 0,
             on_write: None,
@@ -169,9 +175,9 @@ impl Write for Link<'_> {
         if self.trickles {
             self.sleep(100);
             bytes = &bytes[..bytes.len().min(8)];
-            if self.writes.is_multiple_of(2) {
-                return Err(io::ErrorKind::Interrupted.into());
-            }
+        }
+        if self.interrupted_write == Some(self.writes) {
+            return Err(io::ErrorKind::Interrupted.into());
         }
         self.on_write.iter_mut().for_each(|call| call());
         self.stream.as_mut().unwrap().write(bytes)
