@@ -37,7 +37,7 @@
 /**
  * The bytes at the start of a subscription's memory that hold its state. It is a multiple of 8.
  */
-#define KAFKA_SENSOR_SUBSCRIPTION_SIZE (704 + 16 * sizeof(void *))
+#define KAFKA_SENSOR_SUBSCRIPTION_SIZE (792 + 16 * sizeof(void *))
 
 /**
  * The call has succeeded.
@@ -183,6 +183,12 @@
 #define KAFKA_SENSOR_ERROR_SASL -325
 
 /**
+ * A record will never be accepted, and has left the store. A call returns this once, in place of any other result. The status has
+ * the reason in `refusal`, and shows whether other records still wait.
+ */
+#define KAFKA_SENSOR_ERROR_REFUSED -326
+
+/**
  * A failure without a code of its own.
  */
 #define KAFKA_SENSOR_ERROR_OTHER -399
@@ -198,7 +204,8 @@
 #define KAFKA_SENSOR_SKIP_TOO_LARGE 1
 
 /**
- * The whole batch is compressed.
+ * The whole batch is compressed, and needs a sensor with a buffer of `needed_size` bytes. If that is 0, the library lacks the
+ * codec.
  */
 #define KAFKA_SENSOR_SKIP_COMPRESSED 2
 
@@ -223,7 +230,8 @@
 #define KAFKA_SENSOR_SKIP_RECREATED 6
 
 /**
- * The log ends before the device's offset, as after an unclean election. Reading starts again at the oldest command.
+ * The log ends before the device's offset, as after an unclean election, or has other commands before it. Reading continues after
+ * `offset`, where the logs diverge. If the broker cannot tell that place, reading starts again at the oldest command.
  */
 #define KAFKA_SENSOR_SKIP_TRUNCATED 7
 
@@ -457,6 +465,10 @@ typedef struct kafka_sensor_command {
      * A KAFKA_SENSOR_SKIP_* after KAFKA_SENSOR_SKIPPED, and otherwise 0. Later releases may add reasons.
      */
     int skip;
+    /**
+     * After KAFKA_SENSOR_SKIP_COMPRESSED, a size of the sensor's buffer that is enough for the batch. Otherwise 0.
+     */
+    uint32_t needed_size;
 } kafka_sensor_command;
 
 /**
@@ -646,9 +658,10 @@ int kafka_sensor_reset(struct kafka_sensor *sensor);
 /**
  * Connects, delivers the waiting records, and closes the connection. The power may go afterwards, also after an error.
  *
- * KAFKA_SENSOR_OK means that no record waits. The status shows whether some were refused or lost. An error is the reason why records
- * still wait after `timeout_ms`. They stay in flash for the next call. A refusal that needs a person, such as a wrong password or a
- * missing permission, ends the call at once. A missing topic ends it after 6 seconds, since the broker may be creating it.
+ * KAFKA_SENSOR_OK means that no record waits, and that none was refused. The status shows whether some were lost. An error other
+ * than KAFKA_SENSOR_ERROR_REFUSED is the reason why records still wait after `timeout_ms`. They stay in flash for the next call.
+ * An error that needs a person, such as a wrong password or a missing permission, ends the call at once. A missing topic ends it
+ * after 6 seconds, since the broker may be creating it.
  *
  * Choose a timeout of ten round trips or more. Retries back off within a call, from 128 ms to at most 41 s, but each call tries at
  * once, unless a broker has asked for a pause. So pause between calls that fail.
@@ -692,7 +705,7 @@ int kafka_sensor_subscribe(struct kafka_sensor *sensor,
  * directly after each kafka_sensor_subscribe().
  *
  * A new or erased device then gets only the commands that are sent after its first wake has saved the end of the partition. A saved
- * offset still counts, and a recreated topic or a truncated log is still read from its start.
+ * offset still counts, and a recreated topic is still read from its start.
  *
  * Ownership: Nothing changes hands.
  */
@@ -705,7 +718,7 @@ int kafka_sensor_start_at_newest(struct kafka_sensor *sensor);
  * - KAFKA_SENSOR_COMMAND: `*command` is a command.
  * - KAFKA_SENSOR_SKIPPED: Commands cannot be read, and `command->skip` has the reason. Confirm this like a command.
  * - KAFKA_SENSOR_OK: No record waits, and the partition is read to its end.
- * - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their
+ * - An error: that of kafka_sensor_flush(), or else the reason why the commands are not read to their
  *   end. An error that only an operator can fix, such as a missing permission, ends the call before the timeout, but
  *   not until the work that it does not affect is finished.
  *

@@ -11,11 +11,12 @@ use core::ffi::{c_char, c_int, c_void};
 use kafka_sensor::{Cause, Commands};
 
 /// KAFKA_SENSOR_SUBSCRIPTION_SIZE, which cbindgen.toml defines for C.
-pub(crate) const SUBSCRIPTION_SIZE: usize = 704 + 16 * size_of::<usize>();
+pub(crate) const SUBSCRIPTION_SIZE: usize = 792 + 16 * size_of::<usize>();
 
 /// The command does not fit the buffer, or its whole batch is above `max_batch_bytes`.
 pub const KAFKA_SENSOR_SKIP_TOO_LARGE: c_int = 1;
-/// The whole batch is compressed, and needs a sensor with a buffer of `needed_size` bytes. If that is 0, the library lacks the codec.
+/// The whole batch is compressed, and needs a sensor with a buffer of `needed_size` bytes. If that is 0, the library lacks the
+/// codec.
 pub const KAFKA_SENSOR_SKIP_COMPRESSED: c_int = 2;
 /// The batch has arrived twice with the same damage, or has a format before Kafka 0.11.
 pub const KAFKA_SENSOR_SKIP_CORRUPT: c_int = 3;

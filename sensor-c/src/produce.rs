@@ -56,10 +56,10 @@ pub unsafe extern "C" fn kafka_sensor_reset(sensor: *mut Handle) -> c_int {
 
 /// Connects, delivers the waiting records, and closes the connection. The power may go afterwards, also after an error.
 ///
-/// KAFKA_SENSOR_OK means that no record waits, and that none was refused. The status shows whether some were lost. An error other than
-/// KAFKA_SENSOR_ERROR_REFUSED is the reason why records still wait after `timeout_ms`. They stay in flash for the next call. An error
-/// that needs a person, such as a wrong password or a missing permission, ends the call at once. A missing topic ends it after 6
-/// seconds, since the broker may be creating it.
+/// KAFKA_SENSOR_OK means that no record waits, and that none was refused. The status shows whether some were lost. An error other
+/// than KAFKA_SENSOR_ERROR_REFUSED is the reason why records still wait after `timeout_ms`. They stay in flash for the next call.
+/// An error that needs a person, such as a wrong password or a missing permission, ends the call at once. A missing topic ends it
+/// after 6 seconds, since the broker may be creating it.
 ///
 /// Choose a timeout of ten round trips or more. Retries back off within a call, from 128 ms to at most 41 s, but each call tries at
 /// once, unless a broker has asked for a pause. So pause between calls that fail.

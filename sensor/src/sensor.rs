@@ -164,8 +164,8 @@ impl<'a, F: NorFlash> Sensor<'a, F> {
 impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// Opens the store like [`open`](Sensor::open), but with a buffer of any size, such as `&mut [0; 2048]`.
     ///
-    /// The buffer has to hold a request with a batch of records, or with a SASL token, and a compressed batch of commands together with its content. SCRAM with Redpanda needs 640
-    /// bytes. The buffer also limits the size of a record's value, in bytes:
+    /// The buffer has to hold a request with a batch of records, or with a SASL token, and a compressed batch of commands together
+    /// with its content. SCRAM with Redpanda needs 640 bytes. The buffer also limits the size of a record's value, in bytes:
     ///
     /// ```text
     /// max_value_len = buffer_len - 144 - key_len - max(topic_name_len, 64)

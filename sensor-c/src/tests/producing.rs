@@ -142,7 +142,7 @@ fn the_status_has_the_codes_of_kafka() {
     let rig = Rig::new();
     rig.cluster.configure_topic("readings", "max.message.bytes", "200");
     rig.boot(&config());
-    assert_eq!((rig.send(&[0; 200]), rig.flush()), (OK, OK));
+    assert_eq!((rig.send(&[0; 200]), rig.flush()), (OK, KAFKA_SENSOR_ERROR_REFUSED));
     assert_eq!(
         (rig.status().refused, rig.status().refusal),
         (1, i32::from(ErrorCode::MessageTooLarge.code()))

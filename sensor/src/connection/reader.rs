@@ -17,7 +17,8 @@ use kafka_codec::{ApiKey, ErrorCode, EventKind, Pinned, Uuid, compose};
 
 /// The first version of Fetch that names a topic by its id.
 const FETCH_BY_ID: u8 = 13;
-/// A leader that was replaced can go on responding without an error. So one in this number of connections asks another broker first.
+/// A leader that was replaced can go on responding without an error. So one in this number of connections asks another broker
+/// first.
 const CONNECTIONS_PER_CHECK: u32 = 32;
 
 pub(super) type Fetch<'a> = Pinned<FetchRequest<'a>, 4, FETCH_BY_ID>;
