@@ -25,7 +25,11 @@ static bool consume(kafka_edge *kafka) {
         do_job(&job);
         uncommitted++;
         break;
-    case KAFKA_EDGE_PARTIAL: /* For longer jobs, call kafka_edge_consume_rest(). */
+    case KAFKA_EDGE_LONG: /* To do longer jobs, call kafka_edge_consume_rest() instead. */
+        fprintf(stderr, "skipped: a job of %zu bytes\n", job.total_value_size);
+        kafka_edge_skip_rest(kafka, "jobs");
+        uncommitted++;
+        break;
     case KAFKA_EDGE_MISSED:
         fprintf(stderr, "skipped: %s\n", kafka_edge_code_text(result));
         uncommitted++;

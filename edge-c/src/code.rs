@@ -24,7 +24,7 @@ pub const KAFKA_EDGE_PENDING: c_int = 1;
 /// Work is left, but a loss of power loses nothing. See kafka_edge_finish().
 pub const KAFKA_EDGE_SAFE: c_int = 2;
 /// The message has only the beginning of a record. See kafka_edge_consume().
-pub const KAFKA_EDGE_PARTIAL: c_int = 3;
+pub const KAFKA_EDGE_LONG: c_int = 3;
 /// Records cannot be read. See kafka_edge_consume().
 pub const KAFKA_EDGE_MISSED: c_int = 4;
 /// The client reads a partition from now on. See kafka_edge_consume().
@@ -144,6 +144,12 @@ pub const KAFKA_EDGE_ERROR_UNDECODABLE: c_int = -270;
 
 // Consumers.
 
+/// The topic has gained several partitions. If it has grown in steps, the key has had records in one that the client does not read.
+pub const KAFKA_EDGE_ERROR_KEY_MAY_HAVE_MOVED: c_int = -276;
+/// The value of a long record was damaged or cannot be read to its end. The record comes again, unless it is gone.
+pub const KAFKA_EDGE_ERROR_INCOMPLETE_VALUE: c_int = -277;
+/// A long record is neither read nor skipped, so commits end before it, and later records wait.
+pub const KAFKA_EDGE_ERROR_UNREAD_RECORD: c_int = -278;
 /// The group's rebalance waits for a commit of the consumed records. The status names the topic.
 pub const KAFKA_EDGE_ERROR_REBALANCE_HELD_UP: c_int = -279;
 /// Records were skipped: their batch needs more memory or a missing codec, or is damaged.
@@ -203,7 +209,7 @@ texts! {
     KAFKA_EDGE_OK => "success",
     KAFKA_EDGE_PENDING => "not yet",
     KAFKA_EDGE_SAFE => "work is left, but the power can go",
-    KAFKA_EDGE_PARTIAL => "the record is larger than the buffer",
+    KAFKA_EDGE_LONG => "the record is larger than the buffer",
     KAFKA_EDGE_MISSED => "records were missed",
     KAFKA_EDGE_ASSIGNED => "a partition was assigned",
     KAFKA_EDGE_REVOKED => "a partition is revoked",
@@ -255,6 +261,9 @@ texts! {
     KAFKA_EDGE_ERROR_CONSUMER_SLOTS => "too few slots for partitions to consume; raise KAFKA_EDGE_OPTION_CONSUMER_SLOTS",
     KAFKA_EDGE_ERROR_BUFFERS => "a name, a setting, a request or a response does not fit; give the client more memory",
     KAFKA_EDGE_ERROR_UNDECODABLE => "a broker has sent a response that cannot be decoded",
+    KAFKA_EDGE_ERROR_KEY_MAY_HAVE_MOVED => "the key may have used a partition that is not read",
+    KAFKA_EDGE_ERROR_INCOMPLETE_VALUE => "the value of a long record is damaged or incomplete",
+    KAFKA_EDGE_ERROR_UNREAD_RECORD => "a long record waits for kafka_edge_consume_rest() or kafka_edge_skip_rest()",
     KAFKA_EDGE_ERROR_REBALANCE_HELD_UP => "the rebalance waits for a commit of the consumed records",
     KAFKA_EDGE_ERROR_UNREADABLE => "records were skipped: their batch needs more memory or a missing codec, or is damaged",
     KAFKA_EDGE_ERROR_TOPIC_RECREATED => "the topic was recreated, and is read from its start",

@@ -12,6 +12,8 @@ use core::ffi::{c_char, c_int};
 /// Returns KAFKA_EDGE_ERROR_PARTITION_LOST if a partition with uncommitted records was lost. Those come again, unless they already
 /// have. Commits then fail until the next kafka_edge_consume(), so call that, and commit again.
 ///
+/// Returns KAFKA_EDGE_ERROR_UNREAD_RECORD if the commit has ended before a long record that is neither read nor skipped.
+///
 /// Returns KAFKA_EDGE_ERROR_NO_OFFSET_STORE if the client has neither a group nor a store. If the group refuses the offsets or the
 /// store fails, the client keeps trying. Meanwhile, this returns the error.
 ///

@@ -22,7 +22,9 @@ fn main() -> Result<(), Box<dyn Error>> {
                 Some(Event::Record(record)) => lines.extend([record.value, b"\n"].concat()),
                 // The group waits for the commit of a revoked partition's records until the next poll.
                 Some(Event::Revoked { .. }) | None => break,
-                Some(Event::Long { length, .. }) => Err(format!("a record has {length} bytes"))?,
+                Some(Event::Long { value_len, .. }) => {
+                    Err(format!("a record has {value_len} bytes"))?
+                }
                 Some(Event::Error(cause)) => Err(cause)?,
                 Some(other) => eprintln!("{other:?}"),
             }

@@ -32,7 +32,10 @@ async fn obey(kafka: Kafka<'static>) {
             Event::Record(command) if command.value == b"open" => println!("the gate opens"),
             Event::Record(command) if command.value == b"close" => println!("the gate closes"),
             Event::Record(command) => println!("what does {} mean?", command.value.escape_ascii()),
-            Event::Long { length, .. } => println!("no command has {length} bytes"),
+            Event::Long { value_len, .. } => {
+                println!("no command has {value_len} bytes");
+                commands.skip_rest();
+            }
             Event::Missed { records } => println!("{records} commands are gone"),
             Event::Error(cause) | Event::Problem(cause) => {
                 println!("commands cannot be read: {cause}")

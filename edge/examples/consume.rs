@@ -56,8 +56,9 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
                 std::io::stdout().write_all(&line)?;
                 count -= 1;
             }
-            Event::Long { begin, length } => {
-                eprintln!("offset {} is left out, since it has {length} bytes", begin.offset);
+            Event::Long { head, value_len } => {
+                eprintln!("offset {} is left out, since it has {value_len} bytes", head.offset);
+                records.skip_rest();
                 code = ExitCode::FAILURE;
             }
             Event::Missed { records } => {

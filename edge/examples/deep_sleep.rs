@@ -36,7 +36,12 @@ async fn main(_spawner: Spawner) {
                     println!("obeys {}", command.value.escape_ascii())
                 }
                 Event::Missed { .. } => println!("may have missed a command"),
-                Event::Long { begin, .. } if begin.key == Some(ID) => println!("command too long"),
+                Event::Long { head, .. } => {
+                    if head.key == Some(ID) {
+                        println!("command too long");
+                    }
+                    commands.skip_rest();
+                }
                 Event::Revoked { .. } => commands.commit().await?, // The topic has grown.
                 _ => {} // Other devices share the partition.
             }

@@ -26,7 +26,10 @@ async fn work(kafka: Kafka<'static>) {
             Event::Record(job) => {
                 println!("partition {}: {}", job.partition, job.value.escape_ascii())
             }
-            Event::Long { length, .. } => eprintln!("a job of {length} bytes is left out"),
+            Event::Long { value_len, .. } => {
+                eprintln!("a job of {value_len} bytes is left out");
+                jobs.skip_rest();
+            }
             Event::Missed { records } => eprintln!("{records} jobs are missing"),
             change => eprintln!("{change:?}"),
         }

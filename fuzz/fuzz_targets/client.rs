@@ -263,13 +263,15 @@ impl<'d> Program<'d> {
             // Some long records are abandoned.
             if rng.u8(..64) > 0 {
                 match consumer.try_rest(&mut buffer) {
-                    Some(0) => {}
+                    Some(Ok(0) | Err(_)) => {}
                     chunk => {
-                        assert!(chunk <= Some(buffer.len()));
+                        assert!(chunk.and_then(Result::ok) <= Some(buffer.len()));
                         has_read |= chunk.is_some();
                         continue;
                     }
                 }
+            } else if rng.bool() {
+                consumer.skip_rest();
             }
             let Some(event) = consumer.try_poll(&mut buffer) else { continue };
             has_read = true;
@@ -277,7 +279,7 @@ impl<'d> Program<'d> {
                 Event::Record(record) => {
                     assert_eq!(record.headers.iter().count(), record.headers.len())
                 }
-                Event::Long { begin, length } => assert!(begin.value.len() <= length, "{event:?}"),
+                Event::Long { head, value_len } => assert!(head.value.len() <= value_len, "{event:?}"),
                 _ => {}
             }
         }

@@ -34,8 +34,8 @@ pub(super) fn resolve(list: &str) -> Result<Vec<Address>> {
     if found.is_empty() { Err(failure) } else { Ok(found) }
 }
 
-/// Passes the host's name and a socket to `greet`, and returns its result for the first address at which it succeeds. Reads and writes of that socket then have
-/// `timeout`.
+/// Passes the host's name and a socket to `greet`, and returns its result for the first address at which it succeeds. Reads and
+/// writes of that socket then have `timeout`.
 ///
 /// The addresses share `timeout`, so that a silent one leaves time for the others.
 ///

@@ -139,7 +139,7 @@ fn a_long_record_is_committed_only_once_the_program_has_gone_past_it() {
         board.cluster.append("readings", 0, None, b"last");
         let device = automatic(&board, offset_store);
         expect_records(&device, 0..10);
-        assert_eq!(next(&device), (KAFKA_EDGE_PARTIAL, 10));
+        assert_eq!(next(&device), (KAFKA_EDGE_LONG, 10));
         let (mut buffer, mut copied) = ([0_u8; 100], 1);
         while copied > 0 {
             let start = buffer.as_mut_ptr().cast();
@@ -153,7 +153,7 @@ fn a_long_record_is_committed_only_once_the_program_has_gone_past_it() {
         let device = automatic(&board, offset_store);
         assert_eq!(
             [next(&device), next(&device)],
-            [(KAFKA_EDGE_PARTIAL, 10), (KAFKA_EDGE_MISSED, -1)]
+            [(KAFKA_EDGE_LONG, 10), (KAFKA_EDGE_MISSED, -1)]
         );
         device.run(80);
         drop(device);

@@ -1,5 +1,7 @@
 //! Refreshes the metadata of topics, and passes it on to the parts.
 
+mod staleness;
+
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{Endpoint, NodeId, TopicId};
 use crate::base::time::Time;
@@ -48,6 +50,11 @@ pub(super) struct MetadataRequest {
     cluster: Fingerprint,
     /// `true` if the consumer should fetch from the connected broker wherever that is in sync.
     prefers_local_replica: bool,
+    /// `true` if the consumer has had a response on the connection.
+    has_fetched: bool,
+    /// The broker that responds, if it is known, and the number of brokers that it lists.
+    source: Option<NodeId>,
+    broker_count: u32,
     /// The broker that the response is at.
     broker: Option<NodeId>,
     /// `true` if the response has refreshed a topic.
@@ -71,8 +78,13 @@ struct ListedTopic {
     partition_count: i32,
     /// `true` if a partition has no leader.
     has_leaderless: bool,
+    /// `true` if a partition has a lower leader epoch than before.
+    has_outdated: bool,
     /// The partition that the response is at.
     index: i32,
+    leader: Option<NodeId>,
+    epoch: Option<i32>,
+    is_outdated: bool,
     sticky: StickyChoice,
 }
 
@@ -86,7 +98,10 @@ impl MetadataRequest {
         out: &mut RequestWriter<'_>,
     ) -> Option<Self> {
         let now = client.cx.now();
-        let first = client.cx.topics.next_refresh(now, |topic| client.needs_topic(topic));
+        let may_ask = |client: &Client<'_>, topic| {
+            client.cx.topics.may_ask(topic, route.broker()) && client.needs_topic(topic)
+        };
+        let first = client.cx.topics.next_refresh(now, |topic| may_ask(client, topic));
         let is_verified = route.cluster.is_some();
         let wanted = schedule.unlocated(&client.cx).filter(|_| first.is_none() && is_verified);
         if first.is_none() && wanted.is_none() && is_verified {
@@ -95,6 +110,8 @@ impl MetadataRequest {
 
         client.cx.topics.begin_request();
         let mut room = out.capacity().saturating_sub(REQUEST_OVERHEAD);
+        // Only a producer creates a topic, but a request allows that for all of its topics or for none.
+        let is_creating = first.is_some_and(|topic| client.awaits_creation(topic));
         // The first one is added whatever its size is.
         let (mut next, mut others) = (first, client.cx.topics.ids());
         while let Some(topic) = next {
@@ -104,7 +121,8 @@ impl MetadataRequest {
             next = others.find(|other| {
                 client.cx.topics.is_due(*other, now)
                     && size(*other) <= room
-                    && client.needs_topic(*other)
+                    && may_ask(client, *other)
+                    && client.awaits_creation(*other) == is_creating
             });
         }
         let cx = &client.cx;
@@ -113,7 +131,10 @@ impl MetadataRequest {
         });
         let request = compose!(metadata::MetadataRequest {
             topics: Nullable(Some(pinned::from_iter(topics))),
-            allow_auto_topic_creation: true
+            allow_auto_topic_creation: cx
+                .topics
+                .asked()
+                .all(|topic| client.producer.needs_topic(topic))
         });
         if first.is_some() && out.version(&METADATA_WITH_IDS).is_some() {
             out.write(cx, &METADATA_WITH_IDS, request);
@@ -129,6 +150,7 @@ impl MetadataRequest {
             wanted,
             sent_at: now,
             prefers_local_replica,
+            has_fetched: route.fetched_at.is_some(),
             version: cx.topics.version(),
             ..Self::default()
         })
@@ -175,7 +197,8 @@ impl MetadataRequest {
         match *field {
             // The route keeps this address until the end, since other connections can displace it from the directory.
             _ if self.is_found => {}
-            EventKind::Array(field, 1..) if field == MetadataResponse::brokers => {
+            EventKind::Array(field, count @ 1..) if field == MetadataResponse::brokers => {
+                self.broker_count = count;
                 client.cx.brokers.begin_list()
             }
             EventKind::I32(MetadataResponseBroker::node_id, id) => {
@@ -198,6 +221,7 @@ impl MetadataRequest {
             // This follows the cluster id, even if that is null.
             EventKind::I32(MetadataResponse::controller_id, _) => {
                 client.cx.brokers.end_list();
+                self.source = route.broker();
                 let is_refused = self.broker.is_none() && self.cluster.is_empty();
                 if is_refused && route.cluster.is_none() && !client.cx.cluster.id().is_empty() {
                     // This may be another cluster than the known one, so the connection closes.
@@ -214,10 +238,11 @@ impl MetadataRequest {
             }
             EventKind::Uuid(MetadataResponseTopic::topic_id, uuid) => {
                 let Context { topics, strings, .. } = &mut client.cx;
-                topics.set_uuid(
-                    topics.named(strings, self.current.name).unwrap_or(TopicId::NONE),
-                    uuid,
-                );
+                if let Some(topic) = topics.named(strings, self.current.name)
+                    && topics.set_uuid(topic, uuid)
+                {
+                    client.forget_leader_epochs(topic);
+                }
             }
             EventKind::Array(field, count) if field == MetadataResponseTopic::partitions => {
                 self.begin_partitions(client, count)
@@ -251,37 +276,57 @@ impl MetadataRequest {
         topic: TopicId,
         field: &EventKind<'_>,
     ) {
-        let index = self.current.index;
-        let is_replica = matches!(*field, EventKind::I32(MetadataResponsePartition::isr_nodes, _));
-        if let Some(hooks) =
-            client.optional.consumer.filter(|_| self.prefers_local_replica || !is_replica)
-        {
-            (hooks.handle_partition_field)(client, route, topic, index, field);
-        }
         match *field {
             EventKind::I32(MetadataResponsePartition::partition_index, index) => {
                 self.current.index = index
             }
             EventKind::I32(MetadataResponsePartition::leader_id, id) => {
-                let leader = NodeId::new(id);
-                self.current.has_leaderless |= leader.is_none();
-                client.cx.topics.set_leader(topic, index, leader);
-                client.producer.set_leader(
-                    &mut client.cx,
-                    topic,
-                    index,
-                    leader,
-                    &mut self.current.sticky,
-                );
+                self.current.leader = NodeId::new(id)
             }
             EventKind::I32(MetadataResponsePartition::leader_epoch, epoch) => {
-                client.producer.sender_mut().set_leader_epoch(topic, index, epoch);
+                self.current.epoch = Some(epoch)
+            }
+            // This follows the epoch in the versions that have one.
+            EventKind::Array(field, _) if field == MetadataResponsePartition::replica_nodes => {
+                self.take_leader(client, topic)
+            }
+            EventKind::I32(MetadataResponsePartition::isr_nodes, id) => {
+                if let (Some(hooks), Some(node)) = (client.optional.consumer, NodeId::new(id))
+                    && self.prefers_local_replica
+                    && !self.current.is_outdated
+                {
+                    (hooks.add_replica)(
+                        client,
+                        topic,
+                        self.current.index,
+                        node,
+                        route.node() == Some(node),
+                    );
+                }
             }
             EventKind::ArrayEnd(field) if field == MetadataResponseTopic::partitions => {
                 self.complete(client, topic)
             }
             _ => {}
         }
+    }
+
+    /// Passes the leader of the partition that the response is at on to the parts, unless it has been replaced.
+    fn take_leader(&mut self, client: &mut Client<'_>, topic: TopicId) {
+        self.current.is_outdated = self.is_outdated(client, topic);
+        if self.current.is_outdated {
+            self.current.has_outdated = true;
+            return;
+        }
+        let ListedTopic { index, leader, epoch, .. } = self.current;
+        let epoch = epoch.unwrap_or(-1);
+        if let Some(hooks) = client.optional.consumer {
+            (hooks.set_leader)(client, topic, index, leader, epoch);
+        }
+        self.current.has_leaderless |= leader.is_none();
+        client.cx.topics.set_leader(topic, index, leader);
+        client.producer.set_leader(&mut client.cx, topic, index, leader, &mut self.current.sticky);
+        client.producer.sender_mut().set_leader_epoch(topic, index, epoch);
     }
 
     fn end_lookup(&self, client: &mut Client<'_>, route: &Route) {
@@ -301,9 +346,13 @@ impl MetadataRequest {
 
     /// Ends the refresh of the topic that the response is at.
     fn complete(&mut self, client: &mut Client<'_>, topic: TopicId) {
-        let ListedTopic { error, partition_count: count, has_leaderless, sticky, .. } =
-            core::mem::take(&mut self.current);
-        let error = ErrorCode::from_code(error);
+        let ListedTopic {
+            error, partition_count: count, has_leaderless, has_outdated, sticky, ..
+        } = core::mem::take(&mut self.current);
+        let error =
+            if has_outdated { ErrorCode::FencedLeaderEpoch } else { ErrorCode::from_code(error) };
+        let needs_confirmation =
+            error == ErrorCode::None && count > 0 && self.needs_confirmation(client, topic);
         self.has_subscribed |= client.consumer.assignment().is_subscribed(topic);
         client.producer.handle_metadata(&mut client.cx, topic, count, &sticky);
         if error == ErrorCode::None && count > 0 {
@@ -361,6 +410,12 @@ impl MetadataRequest {
             _ => self.backoff.insert((failures, cx.retry_at(failures))).1,
         };
         cx.topics.end_refresh(topic, failures, refusal, next_at);
+        let informant = match has_outdated {
+            // All brokers get their turn.
+            true => cx.brokers.after(self.source),
+            false => cx.brokers.other_than(self.source).filter(|_| needs_confirmation),
+        };
+        cx.topics.set_informant(topic, informant, has_outdated && self.source.is_some());
         // A task that waits for room may get an error now.
         cx.wake(Interest::Room);
         // Other connections can serve the leaders, and the store can have records for them.

@@ -31,8 +31,8 @@ use core::time::Duration;
 ///
 /// The client copies the strings, so they need not outlive its start.
 ///
-/// These settings are fixed: `acks=all`, `enable.idempotence=true`, `isolation.level=read_committed` and
-/// `allow.auto.create.topics=true`. The client retries without a limit.
+/// These settings are fixed: `acks=all`, `enable.idempotence=true`, `isolation.level=read_committed`, and
+/// `allow.auto.create.topics=true` for the producer only. The client retries without a limit.
 /// `docs/clients/reference.md` in the repository lists the other fixed settings of Java and librdkafka, and the unsupported ones.
 ///
 /// A time is capped at 24 days, as in Kafka. Default timeouts and backoffs adapt to the link, but a value that the program sets
@@ -314,8 +314,11 @@ impl<'o> Options<'o> {
         Self { seed, ..self }
     }
 
-    /// Binds the store to this device, given bytes that no other device has, such as the chip's unique id or a MAC address. By
-    /// default, a store is not bound, and devices with copies of one store can lose each other's records.
+    /// Binds the store to this device, given bytes that no other device has, such as the chip's unique id or a MAC address. The
+    /// client then keeps its producer id over a restart, so its store must never be restored from a backup.
+    ///
+    /// By default, the store may be a copy, so the client takes a new producer id at each start. That takes more round trips, and a
+    /// broker keeps each id in memory for a day. So set this on a device that sleeps or restarts often.
     ///
     /// A device that finds the store of another one takes its own producer id and member id. It holds the records in that store
     /// until the program calls [`send_inherited`](crate::Kafka::send_inherited) or

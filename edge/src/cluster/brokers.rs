@@ -182,6 +182,19 @@ impl<'d> Brokers<'d> {
         distance(self.next_turn, node)
     }
 
+    /// Returns the known broker that follows `node` in the order of ids, wrapping around, unless there is no other.
+    pub(crate) fn after(&self, node: Option<NodeId>) -> Option<NodeId> {
+        let others =
+            self.known.entries().map(|entry| entry.node).filter(|other| Some(*other) != node);
+        others.min_by_key(|other| distance(node.map_or(0, NodeId::get), *other))
+    }
+
+    /// Returns a known broker other than `node`, if possible one that has a connection.
+    pub(crate) fn other_than(&self, node: Option<NodeId>) -> Option<NodeId> {
+        let mut others = self.known.entries().map(|entry| entry.node);
+        others.find(|other| Some(*other) != node && self.is_served(*other)).or(self.after(node))
+    }
+
     /// Gives the next turn to a broker.
     pub(crate) fn give_turn(&mut self, node: NodeId) {
         self.next_turn = node.get();
@@ -215,6 +228,12 @@ impl<'d> Brokers<'d> {
             Endpoint::Bootstrap(index) => self.next_bootstrap = index + 1,
             Endpoint::Broker(_) => self.next_known = self.next_known.wrapping_add(1),
         }
+    }
+
+    /// Returns `true` if there have been as many consecutive misses as there are addresses.
+    #[cfg(feature = "std")]
+    pub(crate) fn has_missed_all(&self, strings: &Strings<'_>) -> bool {
+        usize::from(self.misses) >= self.known.entries().count() + self.bootstrap(strings).count()
     }
 
     /// Returns the time before which no connection opens. While none is open, they share one backoff.

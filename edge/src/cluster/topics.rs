@@ -63,6 +63,10 @@ pub(crate) struct Topic {
     /// The number of consecutive refreshes that lacked a leader.
     failures: u8,
     refusal: Option<Refusal>,
+    /// The broker that has to be asked for the next refresh, since another one is in doubt.
+    informant: Option<NodeId>,
+    /// The number of brokers in a row that have named a lower leader epoch than the client knows.
+    outdated_brokers: u8,
     /// `true` if the metadata is from the store, and no broker has confirmed it since.
     is_recalled: bool,
 }
@@ -285,11 +289,10 @@ impl<'d> Topics<'d> {
         self.uuid(id) != Uuid::ZERO
     }
 
-    /// Notes the id of a topic. One that is missing or hidden has none, and keeps its last one.
-    pub(crate) fn set_uuid(&mut self, id: TopicId, uuid: Uuid) {
-        if let Some(topic) = self.get_mut(id).filter(|_| uuid != Uuid::ZERO) {
-            topic.uuid = uuid;
-        }
+    /// Notes the id of a topic. One that is missing or hidden has none, and keeps its last one. Returns `true` if the id is new.
+    pub(crate) fn set_uuid(&mut self, id: TopicId, uuid: Uuid) -> bool {
+        let topic = self.get_mut(id).filter(|_| uuid != Uuid::ZERO);
+        topic.is_some_and(|topic| core::mem::replace(&mut topic.uuid, uuid) != uuid)
     }
 
     /// Returns the number of partitions, or 0 until it is known.
@@ -357,6 +360,51 @@ impl<'d> Topics<'d> {
         if let Some(topic) = self.get_mut(id) {
             topic.is_stale = true;
         }
+    }
+
+    /// Marks the metadata of all topics as stale, and has it refreshed at `informant`, if there is one.
+    pub(crate) fn invalidate_all(&mut self, informant: Option<NodeId>) {
+        for topic in self.values_mut() {
+            *topic = Topic { is_stale: true, informant, outdated_brokers: 0, ..*topic };
+        }
+    }
+
+    /// Returns the broker that has to be asked for the next refresh of a topic, unless any will do.
+    pub(crate) fn informant(&self, id: TopicId) -> Option<NodeId> {
+        self.get(id)?.informant
+    }
+
+    /// Returns `true` if a topic may be refreshed at a broker, which is `None` if it is not identified.
+    pub(crate) fn may_ask(&self, id: TopicId, node: Option<NodeId>) -> bool {
+        self.informant(id).is_none_or(|informant| node == Some(informant))
+    }
+
+    /// Has a refresh repeated at `informant`, if there is one. `is_outdated` is `true` if a broker has named a lower leader epoch.
+    pub(crate) fn set_informant(
+        &mut self,
+        id: TopicId,
+        informant: Option<NodeId>,
+        is_outdated: bool,
+    ) {
+        if let Some(topic) = self.get_mut(id) {
+            topic.is_stale |= informant.is_some();
+            topic.informant = informant;
+            topic.outdated_brokers =
+                if is_outdated { topic.outdated_brokers.saturating_add(1) } else { 0 };
+        }
+    }
+
+    /// Asks `next` instead of a broker that cannot be reached, and that may be the only one to know better.
+    pub(crate) fn replace_informant(&mut self, node: NodeId, next: Option<NodeId>) {
+        for topic in self.values_mut().filter(|topic| topic.informant == Some(node)) {
+            topic.informant = next;
+            topic.outdated_brokers = 0;
+        }
+    }
+
+    /// Returns the number of brokers in a row that have named a lower leader epoch.
+    pub(crate) fn outdated_brokers(&self, id: TopicId) -> u8 {
+        self.get(id).map_or(0, |topic| topic.outdated_brokers)
     }
 
     pub(crate) fn is_expired(&self, id: TopicId, now: Time) -> bool {

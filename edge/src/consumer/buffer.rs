@@ -1,18 +1,22 @@
 //! Batches that have arrived, until the program has read their records.
 //!
 //! [`aborted`] keeps the aborted transactions at the end of the buffer, and `enlargement` grows the buffer of a host for one batch.
+//! [`stream`] and [`streaming`] verify a batch that is larger than the buffer.
 
 mod aborted;
 #[cfg(feature = "std")]
 mod enlargement;
+pub(super) mod stream;
+mod streaming;
 
 use crate::base::bytes::{copy, shift};
 use crate::base::ids::TopicId;
 use crate::base::managed::ManagedSlice;
 use crate::consumer::batch::{Batch, Origin};
+use crate::consumer::buffer::stream::{Marks, Stream};
 use crate::consumer::decompressor::Decompressor;
 use kafka_codec::Result;
-use kafka_codec::record::{BATCH_HEADER_LEN, BatchCrc, BatchHeader, RecordBatch};
+use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, RecordBatch};
 
 /// The batches that have arrived, one after another, in a part of the client's memory. They can be read in any order.
 ///
@@ -36,8 +40,8 @@ pub(super) struct FetchBuffer<'d> {
     header: heapless::Vec<u8, BATCH_HEADER_LEN, u8>,
     /// The number of bytes of the arriving batch that are missing after its header.
     missing: usize,
-    /// The checksum of a batch that is streamed.
-    crc: Option<BatchCrc>,
+    stream: Option<Stream>,
+    marks: Marks,
     /// The number of aborted transactions.
     aborted: usize,
     /// `true` if there was no room for some aborted transactions.
@@ -56,7 +60,7 @@ pub(super) enum Arrival {
     Kept,
     /// It is complete, and waits for room to be decompressed.
     Compressed,
-    /// It is larger than the buffer. The program reads the records as they arrive.
+    /// It is larger than the buffer. It passes through in windows.
     Streaming,
     /// Its bytes are dropped.
     Discarded,
@@ -91,7 +95,8 @@ impl<'d> FetchBuffer<'d> {
             arrival: Arrival::Header,
             header: heapless::Vec::new(),
             missing: 0,
-            crc: None,
+            stream: None,
+            marks: Marks::new(),
             aborted: 0,
             lacks_aborted: false,
             #[cfg(feature = "std")]
@@ -187,8 +192,7 @@ impl FetchBuffer<'_> {
             self.end += copy(bytes, self.bytes.get_mut(self.end..).unwrap_or_default());
         }
         if self.arrival == Arrival::Streaming {
-            self.ready = self.end;
-            self.crc.iter_mut().for_each(|crc| crc.update(bytes));
+            self.continue_stream(bytes);
         }
     }
 
@@ -209,7 +213,8 @@ impl FetchBuffer<'_> {
         (self.arrival, self.end, self.missing) =
             (Arrival::Kept, self.ready + BATCH_HEADER_LEN, missing);
         if !is_kept {
-            (self.arrival, self.crc) = (Arrival::Streaming, Some(BatchCrc::new(header)));
+            self.arrival = Arrival::Streaming;
+            self.stream = Some(Stream::new(header, missing));
             self.publish(origin);
         }
         Some(())
@@ -218,7 +223,8 @@ impl FetchBuffer<'_> {
     /// Drops the arriving batch. `missing` bytes follow.
     pub(super) fn discard(&mut self, missing: usize) {
         self.end = self.ready;
-        (self.arrival, self.missing, self.crc) = (Arrival::Discarded, missing, None);
+        (self.arrival, self.missing) = (Arrival::Discarded, missing);
+        self.end_stream(false);
     }
 
     /// Returns the arriving batch, all of which is here.
@@ -271,41 +277,9 @@ impl FetchBuffer<'_> {
         self.header.clear();
         (self.arrival, self.end, self.missing) = (Arrival::Header, self.ready, 0);
         self.shrink();
-        self.crc.take().map_or(Ok(()), |crc| crc.verdict().check())
-    }
-
-    /// Returns the batch that is being streamed, and its unread bytes.
-    pub(super) fn streamed(&self) -> Option<(Batch, &[u8])> {
-        self.batch_at(0).filter(|_| self.arrival == Arrival::Streaming)
-    }
-
-    /// Makes room for more bytes of a batch that is being streamed. Returns `true` if there is more room now.
-    pub(super) fn pull(&mut self) -> bool {
-        let Some((mut batch, unread)) = self.streamed() else { return false };
-        let (len, freed) = (unread.len(), self.end - BATCH_HEADER_LEN - unread.len());
-        shift(&mut self.bytes, BATCH_HEADER_LEN + freed, BATCH_HEADER_LEN, len);
-        (self.ready, self.end) = (self.end - freed, self.end - freed);
-        batch.read -= freed;
-        batch.set_size(batch.size() - freed);
-        self.update(&batch);
-        freed > 0
-    }
-
-    /// Ends a batch that is being streamed where it is now, with up to `most` of its complete records. Returns `true` if it has any.
-    pub(super) fn cut_stream(&mut self, most: i32) -> bool {
-        let Some((mut batch, mut unread)) = self.streamed() else { return false };
-        let mut count = 0;
-        while count < most.min(batch.header.record_count)
-            && let Ok((_, rest)) = batch.header.split_record(unread)
-        {
-            (unread, count) = (rest, count + 1);
-        }
-        self.unread -= u32::from(batch.has_records() && count == 0);
-        batch.header.record_count = count;
-        batch.set_size(self.ready);
-        self.update(&batch);
-        self.discard(self.missing);
-        count > 0
+        let checked = self.stream.as_ref().map_or(Ok(()), |stream| stream.crc.verdict().check());
+        self.end_stream(checked.is_ok());
+        checked
     }
 }
 

@@ -1,9 +1,10 @@
 //! Owns the fetch buffer.
 //!
-//! [`batches`] decides which of the arriving batches enter it, and [`records`] hands their records out. [`sharing`] and [`pace`] have
-//! the rules for its room.
+//! [`batches`] decides which of the arriving batches enter it, and [`records`] and [`long`] hand their records out. [`sharing`] and
+//! [`pace`] have the rules for its room.
 
 mod batches;
+mod long;
 mod pace;
 mod records;
 mod sharing;
@@ -14,7 +15,7 @@ use crate::base::time::Time;
 use crate::consumer::assignment::Assignment;
 use crate::consumer::buffer::FetchBuffer;
 use crate::consumer::decompressor::Decompressor;
-use crate::consumer::partition::Kind;
+use crate::consumer::partition::{AssignmentId, Kind};
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::settings::ConsumerSettings;
 use crate::context::Context;
@@ -42,6 +43,10 @@ pub(super) struct Collector<'d> {
     is_quick: bool,
     /// The number of times that the size of a response is halved, since a slow one has outlasted the group's session.
     halvings: u8,
+    /// The partition whose batch the buffer has marks for, and the time until which they wait for its next pass.
+    marked: Option<(AssignmentId, Time)>,
+    /// `true` if a position has passed a record of the streamed batch whose bytes may be damaged.
+    has_passed_unverified: bool,
 }
 
 impl<'d> Collector<'d> {
@@ -57,6 +62,8 @@ impl<'d> Collector<'d> {
             has_new_batches: false,
             is_quick: false,
             halvings: 0,
+            marked: None,
+            has_passed_unverified: false,
         }
     }
 

@@ -105,8 +105,9 @@ impl Consumer<'_> {
         });
 
         // A topic is not caught up until its metadata is refreshed.
-        let refreshes =
-            cx.topics.stale().filter(|(topic, _)| self.assignment.is_subscribed(*topic));
+        let refreshes = cx.topics.stale().filter(|(topic, _)| {
+            self.assignment.is_subscribed(*topic) && cx.topics.may_ask(*topic, Some(node))
+        });
         refreshes.fold(wait, |wait, (_, time)| wait.min(time.saturating_sub(cx.now())))
     }
 

@@ -10,17 +10,23 @@ use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, Headers, Record};
 pub enum Event<'b> {
     /// A record.
     Record(Received<'b>),
-    /// A record that is larger than the buffer or the client's memory. [`Consumer::rest`](crate::Consumer::rest) returns the rest of its value.
+    /// A record that is larger than the buffer or the client's memory. Read its value with [`rest`](crate::Consumer::rest), or call
+    /// [`skip_rest`](crate::Consumer::skip_rest). Until then, no commit includes it, and the topic's later records wait. A client
+    /// with neither a group nor a store skips it at the next poll.
+    ///
+    /// **The record counts only once `rest` has returned 0,** since its checksum comes last.
     Long {
         /// The record, with the beginning of its value and without its headers.
-        begin: Received<'b>,
+        head: Received<'b>,
         /// The size of the complete value in bytes.
-        length: usize,
+        value_len: usize,
     },
     /// Records that cannot be read. Most often, the topic has deleted them. Otherwise, a [problem](crate::Kafka::problems) has the reason.
     Missed {
-        /// The number of records, or more if the topic is compacted. 0 if the topic was [recreated](crate::Cause::TopicRecreated)
-        /// or a log was [truncated](crate::Cause::LogTruncated), so that their number is not known. Offsets can then repeat.
+        /// The number of records, or more if the topic is compacted. It is 0 if the number is not known: the topic was
+        /// [recreated](crate::Cause::TopicRecreated), a log was [truncated](crate::Cause::LogTruncated), a
+        /// [key may have moved](crate::Cause::KeyMayHaveMoved), or a full store
+        /// [may have given up an offset](crate::Cause::StateLost). Offsets can then repeat.
         records: u64,
     },
     /// The consumer reads this partition from now on. This comes before its first record, also without a group, and after the
@@ -50,7 +56,8 @@ pub enum Event<'b> {
     /// [`Limit::ConsumerPartitions`](crate::Limit::ConsumerPartitions) if the topic turns out to have more partitions than slots.
     Error(Cause),
     /// The consumer cannot read some or all of its partitions until somebody changes a setting or a permission, or repairs the store.
-    /// Examples are a wrong password, a certificate that is not accepted, and a forbidden group or topic.
+    /// Examples are a wrong password, a certificate that is not accepted, and a forbidden group or topic. It also reports a
+    /// [long record that is unread](crate::Cause::UnreadRecord).
     ///
     /// The client keeps trying, so the program can go on polling. The event comes after the records that have arrived, and once for
     /// each kind of cause, however many partitions, brokers and retries meet it. It comes again only after a poll that has found no
@@ -102,7 +109,9 @@ impl Polled {
     pub(crate) fn view(self, buffer: &[u8]) -> Event<'_> {
         match self {
             Self::Record(copied) => Event::Record(copied.whole(buffer)),
-            Self::Long(copied, length) => Event::Long { begin: copied.beginning(buffer), length },
+            Self::Long(copied, length) => {
+                Event::Long { head: copied.beginning(buffer), value_len: length }
+            }
             Self::Other(event) => event,
         }
     }

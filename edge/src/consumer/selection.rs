@@ -50,7 +50,8 @@ impl<'s> Selection<'s> {
     /// The consumer gets all records of that partition, so compare [their keys](crate::Received::key). If the topic grows and the
     /// key moves, the client finishes the old partition, and reads the new one from its oldest record. That needs no second slot.
     /// With a store, it returns [`Revoked`](crate::Event::Revoked) in between, and continues only after a successful commit.
-    /// If the topic grows again before the device has caught up, records in the partition in between may not be read.
+    /// If the topic has gained several partitions, and a number in between would have led to a third one, the consumer gets
+    /// [`Event::Missed`](crate::Event::Missed). To avoid that, add one partition at a time, and let the devices catch up.
     ///
     /// Producers with old metadata still write to the old partition, so the client returns to it until it has run for six minutes
     /// or restarted eight times. Such late records arrive out of order. If the key moves back to a partition that the client has given

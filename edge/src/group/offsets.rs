@@ -236,6 +236,7 @@ impl OffsetsRequest {
                         let topic = self.stamp.topic(cx).unwrap_or(cx.topics.tag(self.topic));
                         cx.wake(Interest::Progress);
                         consumer.assignment_mut().begin_at_group_offset(
+                            cx,
                             self.topic,
                             self.index,
                             self.offset,

@@ -6,22 +6,41 @@ use crate::status::cause::Cause;
 
 /// # Long records, partitions and positions
 impl<'d> Consumer<'d> {
-    /// Copies the next chunk of a [long](crate::Event::Long) record to `buffer`, and returns its size. Returns 0 after the last
-    /// chunk, and if there is no long record.
+    /// Copies the next chunk of a [long](crate::Event::Long) record to `buffer`, and returns its size. Returns 0 once the whole
+    /// value has arrived intact, and if there is no long record.
     ///
-    /// If the record is deleted or turns out to be damaged meanwhile, its value ends early. Then compare the size of all
-    /// chunks with the length of the value.
+    /// ```
+    /// use kafka_edge::{Cause, Consumer, Received};
+    ///
+    /// async fn download(images: &mut Consumer<'_>, head: Received<'_>, mut save: impl FnMut(&[u8])) -> Result<(), Cause> {
+    ///     save(head.value);
+    ///     let mut chunk = [0; 256];
+    ///     while let len @ 1.. = images.rest(&mut chunk).await? {
+    ///         save(&chunk[..len]);
+    ///     }
+    ///     Ok(()) // Only now does the value count.
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    /// - [`Cause::IncompleteValue`] if the record is damaged, or is deleted meanwhile. Discard its chunks, and poll again.
+    /// - [`Cause::UnreadRecord`] if `buffer` is empty.
     ///
     /// # Cancellation
     /// The future can be dropped at any time. No chunk is lost.
-    pub async fn rest(&mut self, buffer: &mut [u8]) -> usize {
+    pub async fn rest(&mut self, buffer: &mut [u8]) -> Result<usize, Cause> {
         let _polling = self.kafka.begin_poll();
         self.kafka.wait(|client| client.poll_chunk(self.topic, buffer)).await
     }
 
     /// Copies a chunk like [`rest`](Self::rest), without waiting. Returns `None` if the next chunk has not arrived yet.
-    pub fn try_rest(&mut self, buffer: &mut [u8]) -> Option<usize> {
+    pub fn try_rest(&mut self, buffer: &mut [u8]) -> Option<Result<usize, Cause>> {
         self.kafka.with(|client| client.poll_chunk(self.topic, buffer))
+    }
+
+    /// Gives up the rest of a [long](crate::Event::Long) record, if there is one. The next commit includes that record.
+    pub fn skip_rest(&mut self) {
+        self.kafka.with(|client| client.skip_rest(self.topic));
     }
 
     /// Returns `true` if the program has taken all committed records that the brokers have lately had in the chosen partitions.

@@ -220,6 +220,8 @@ pub(crate) struct Checkpoint {
     is_uncertain: bool,
     /// `true` if the last new batch has got no timestamp from the broker, so that a timestamp for the next one reveals a clone.
     has_create_time: bool,
+    /// `true` if the next reservation replaces one that was sent. It keeps the producer id, since that request can still arrive.
+    is_repeating: bool,
 }
 
 /// The need for the store to know of a transition before the partition sends again.
@@ -246,6 +248,7 @@ impl Checkpoint {
             is_batch_due: false,
             is_uncertain: false,
             has_create_time: false,
+            is_repeating: false,
         }
     }
 
@@ -290,6 +293,7 @@ impl Checkpoint {
             }
             Event::Reserve { count, end, made_at } => {
                 (self.is_batch_due, self.is_uncertain) = (false, false);
+                self.is_repeating = false;
                 self.reservation.make(count, end, made_at, self.source != Source::Format1);
                 (self.with_doubt(doubt), Save::Yes)
             }

@@ -104,10 +104,13 @@ impl Outbox<'_> {
                 .and_then(|millis| (millis as u64 / 1_000).try_into().ok());
             made_at = cx.clock.trusted_seconds().min(backdated.unwrap_or(u32::MAX));
         }
+        let keeps_producer =
+            partition.checkpoint().is_repeating() && partition.producer().is_valid();
         self.catalog.apply(sender, id, Event::Reserve { count, end: last + 1, made_at });
         // A partition keeps its epoch when another one raises the current epoch. Only a new producer id makes it begin at 0.
-        if let Some(partition) =
-            sender.partition_mut(id).filter(|partition| partition.producer().id != current.id)
+        if let Some(partition) = sender
+            .partition_mut(id)
+            .filter(|partition| !keeps_producer && partition.producer().id != current.id)
         {
             partition.set_sequence(current, 0);
         }
@@ -181,6 +184,7 @@ impl Outbox<'_> {
             // A request from an earlier connection can still arrive, so a duplicate of the next batch is no sign of a clone.
             if let Some(checkpoint) = self.catalog.checkpoint_mut(id) {
                 checkpoint.set_create_time(false);
+                checkpoint.set_repeating();
             }
             self.catalog.apply(sender, id, Event::Cancel);
         }

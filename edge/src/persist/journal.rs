@@ -1,7 +1,7 @@
 //! Decides what the store does next. It does no I/O.
 
 use crate::base::fingerprint::Fingerprint;
-use crate::base::ids::ValueKey;
+use crate::base::ids::{TopicId, ValueKey};
 use crate::base::random::longest_backoff;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
@@ -311,7 +311,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     fn next_new_offset(&self, demand: &Demand) -> Option<StoreOp> {
         let id = self.consumer.used_assignment()?.next_unstored_offset()?;
         let (stored, budget) = (usize::from(self.state.offsets), &self.state.budget);
-        if stored >= self.consumer.assignment().capacity() || budget.is_exceeded(demand) {
+        if self.is_full_of_offsets(demand) {
             if let Some(topic) = self.consumer.assignment().next_unrestored() {
                 return Some(StoreOp::LoadOffsets(topic));
             } else if stored > self.consumer.assignment().stored_offsets() {
@@ -319,6 +319,22 @@ impl<'c, 'd> Journal<'c, 'd> {
             }
         }
         budget.admits_offset(demand).then_some(StoreOp::Save(Item::Offset(id), None))
+    }
+
+    /// Returns `true` if a new offset has to replace one of a topic that is not subscribed.
+    fn is_full_of_offsets(&self, demand: &Demand) -> bool {
+        let (stored, budget) = (self.state.offsets, &self.state.budget);
+        stored > self.state.max_key / 2
+            || budget.is_exceeded(demand)
+            // Offsets for which the consumer has no slots must not crowd the producer out.
+            || usize::from(stored) >= self.consumer.assignment().capacity() && !budget.has_spare(demand, 0)
+    }
+
+    /// Returns `true` if offsets of other topics may have replaced those of a topic. No value records that, but the store is then
+    /// still full.
+    pub(crate) fn may_have_evicted(&self, topic: TopicId) -> bool {
+        let new_offset = Some(self.cx.topic_name(topic).len());
+        self.state.offsets > 0 && self.is_full_of_offsets(&Demand { new_offset, ..self.demand() })
     }
 
     pub(super) fn next_read(&mut self) -> Option<StoreOp> {

@@ -126,6 +126,7 @@ impl Journal<'_, '_> {
         {
             partition.set_leader(Some(hint.node));
             partition.set_leader_epoch(hint.leader_epoch);
+            partition.forget_replaced_leader();
         }
         is_expired || !keeps_profile
     }

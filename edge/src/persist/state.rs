@@ -111,6 +111,8 @@ impl Journal<'_, '_> {
     pub(crate) fn end_restore(&mut self, survey: &Survey, member: &[u8]) {
         if self.state.device.is_empty() {
             self.state.device = survey.device;
+            // The store may be a backup or a clone, whose next sequence numbers the brokers would take for repetitions.
+            self.sender.identity_mut().forget();
         }
         let (_, member_id) = value::decode_member(member);
         if self.state.device == survey.device {

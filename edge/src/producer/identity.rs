@@ -88,6 +88,11 @@ impl Identity {
         self.set(ProducerEpoch::default());
     }
 
+    /// Gives up a restored producer id. The keeper need not know that, since the next start does the same.
+    pub(crate) fn forget(&mut self) {
+        self.current = ProducerEpoch::default();
+    }
+
     /// Raises the epoch. After the last one comes a new producer id.
     pub(crate) fn bump(&mut self) {
         match self.current.epoch.checked_add(1) {

@@ -6,8 +6,8 @@
 
 // A handshake starts in `connector`. `records` checks the header of each record before `embedded-tls` reads it, and `provider`
 // gives that library random numbers, the client certificate with its `signer`, and the `verifier`, which checks the broker with
-// `algorithm` and `rsa`, at the time of `clock`. `connection` and `fault` turn errors into causes. `authority` is `Tls::with_authority`, which has another
-// verifier.
+// `algorithm` and `rsa`, at the time of `clock`. `connection` and `fault` turn errors into causes. `authority` is
+// `Tls::with_authority`, which has another verifier.
 mod algorithm;
 mod authority;
 mod clock;

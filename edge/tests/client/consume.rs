@@ -1,5 +1,6 @@
 //! Consumers against a simulated cluster.
 
+mod damage;
 mod endings;
 mod group;
 #[cfg(feature = "std")]
@@ -103,13 +104,14 @@ impl Reader {
     fn read(&mut self) -> bool {
         if let Some((partition, mut value, length)) = self.long.take() {
             let len = self.consumer.try_rest(&mut self.buffer);
-            value.extend_from_slice(&self.buffer[..len.unwrap_or(0)]);
+            value.extend_from_slice(&self.buffer[..len.and_then(Result::ok).unwrap_or(0)]);
             match len {
-                Some(0) if value.len() == length => {
+                Some(Ok(0)) => {
+                    assert_eq!(value.len(), length);
                     self.values.entry(partition).or_default().push(value);
                 }
                 // The record was damaged, and is returned again.
-                Some(0) => self.cut += 1,
+                Some(Err(_)) => self.cut += 1,
                 _ => self.long = Some((partition, value, length)),
             }
             return len.is_some();
@@ -209,7 +211,7 @@ fn a_program_that_waits_is_woken_for_each_part_of_a_long_record() {
                 Item::Long { begin, .. } => begin.value.len(),
                 other => panic!("{other:?}"),
             };
-            while let piece @ 1.. = commands.rest(&mut buffer).await {
+            while let piece @ 1.. = commands.rest(&mut buffer).await.unwrap() {
                 len += piece;
             }
             lengths.push(len);
@@ -261,7 +263,7 @@ fn partitions_of_a_new_topic_are_read_without_delay() {
     let options = Options::new("kafka.local:9092");
     let (mut device, mut sender) =
         (device::<4096>(&cluster, options), device::<4096>(&cluster, options));
-    // This creates the topic.
+    // The topic does not exist yet.
     let mut reader = Reader::new(&device, 100, Start::Newest);
     while cluster.now() < Duration::from_secs(4) {
         device.step(Duration::from_millis(10));
@@ -275,7 +277,7 @@ fn partitions_of_a_new_topic_are_read_without_delay() {
         if !reader.read() {
             device.step(Duration::from_millis(10));
         }
-        assert!(cluster.now() < Duration::from_secs(9), "{:?}", reader.values);
+        assert!(cluster.now() < Duration::from_secs(15), "{:?}", reader.values);
     }
 }
 

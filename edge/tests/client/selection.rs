@@ -3,9 +3,11 @@
 mod caught_up;
 mod choosing;
 mod keys;
+mod leaders;
 mod recreated;
 mod seeking;
 mod skipped;
+mod stores;
 
 use embassy_futures::block_on;
 use kafka_codec::{ApiKey, ErrorCode};
@@ -21,6 +23,7 @@ const MINUTE: Duration = Duration::from_secs(60);
 const HOUR: Duration = Duration::from_secs(3_600);
 const OPTIONS: Options<'_> = Options::new("localhost:9092");
 const TOPIC: &str = "commands";
+const MISSED: &str = "Missed { records: 0 }";
 const NOTHING: [&str; 0] = [];
 
 /// Returns a cluster with the topic.

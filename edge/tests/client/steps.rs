@@ -71,7 +71,7 @@ fn a_program_that_sleeps_between_steps_gets_the_rest_of_a_record_that_is_fetched
     let mut buffer = [0; 2_000];
     let mut len = loop {
         device.step(SECOND / 100);
-        if let Some(Event::Long { begin, .. }) = long.try_poll(&mut buffer) {
+        if let Some(Event::Long { head: begin, .. }) = long.try_poll(&mut buffer) {
             break begin.value.len();
         }
     };
@@ -81,8 +81,10 @@ fn a_program_that_sleeps_between_steps_gets_the_rest_of_a_record_that_is_fetched
         device.step(SECOND);
     }
     for _ in 0..100 {
-        len +=
-            std::iter::from_fn(|| long.try_rest(&mut buffer).filter(|len| *len > 0)).sum::<usize>();
+        len += std::iter::from_fn(|| {
+            long.try_rest(&mut buffer).map(Result::unwrap).filter(|len| *len > 0)
+        })
+        .sum::<usize>();
         device.step(100 * SECOND);
     }
     assert_eq!((len, device.opened), (3_000, opened + 1));
@@ -120,14 +122,16 @@ fn a_program_does_not_sleep_on_a_long_record_whose_connection_is_lost() {
     let mut buffer = [0; 256];
     let mut len = loop {
         device.step(SECOND / 100);
-        if let Some(Event::Long { begin, .. }) = long.try_poll(&mut buffer) {
+        if let Some(Event::Long { head: begin, .. }) = long.try_poll(&mut buffer) {
             break begin.value.len();
         }
     };
     let (start, mut is_cut) = (cluster.now(), false);
     loop {
-        len +=
-            std::iter::from_fn(|| long.try_rest(&mut buffer).filter(|len| *len > 0)).sum::<usize>();
+        len += std::iter::from_fn(|| {
+            long.try_rest(&mut buffer).map(Result::unwrap).filter(|len| *len > 0)
+        })
+        .sum::<usize>();
         if len == 20_000 {
             break;
         } else if !std::mem::replace(&mut is_cut, true) {

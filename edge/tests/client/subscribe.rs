@@ -140,7 +140,7 @@ fn try_poll(consumer: &mut Consumer<'_>) -> Option<String> {
         Event::Record(record) => format!("{}:{}", record.partition, record.offset),
         Event::Assigned { partition } => format!("assigned {partition}"),
         Event::Revoked { partition } => format!("revoked {partition}"),
-        Event::Long { begin, .. } => format!("long {}", begin.offset),
+        Event::Long { head, .. } => format!("long {}", head.offset),
         other => format!("{other:?}"),
     })
 }

@@ -120,9 +120,9 @@ fn another_subscription_neither_reads_nor_ends_a_long_record() {
         let (announced, mut read) = (program.next_update().unwrap(), 0);
         program.within(10 * SECOND, |program| {
             assert_eq!(next(&mut program.commands), None);
-            assert_eq!(program.commands.try_rest(&mut [0; 100]), Some(0));
+            assert_eq!(program.commands.try_rest(&mut [0; 100]), Some(Ok(0)));
             program.commands.poll_commit();
-            let chunk = program.updates.try_rest(&mut [0; 100])?;
+            let chunk = program.updates.try_rest(&mut [0; 100])?.unwrap();
             read += chunk;
             (chunk == 0).then_some(())
         });
@@ -183,7 +183,7 @@ fn an_abandoned_long_record_of_a_revoked_partition_holds_nothing_up() {
         assert_eq!(program.next_command().unwrap(), "open");
         // What has arrived of it can still be read.
         let mut chunk = [0; 100];
-        while let len @ 1.. = program.updates.try_rest(&mut chunk).unwrap() {
+        while let Ok(len @ 1..) = program.updates.try_rest(&mut chunk).unwrap() {
             assert!(chunk[..len].iter().all(|byte| *byte == b'x'));
         }
         assert_eq!(program.next_command().unwrap(), "close");

@@ -116,6 +116,7 @@ impl Run {
                 self.is_committing |=
                     matches!(event, Event::Record(_) | Event::Long { .. } | Event::Missed { .. });
                 self.note(&describe(&event));
+                self.consumers[index].skip_rest();
             }
         }
     }
@@ -154,8 +155,8 @@ fn work(runs: &mut [&mut Run], time: Duration) {
 fn describe(event: &Event<'_>) -> String {
     match event {
         Event::Record(record) => format!("- reads {}", show(record.value)),
-        Event::Long { begin, length } => {
-            format!("- reads {} of {length} bytes", begin.value.len())
+        Event::Long { head, value_len } => {
+            format!("- reads {} of {value_len} bytes", head.value.len())
         }
         Event::Missed { records } => format!("- misses {records}"),
         Event::Assigned { partition } => format!("- is assigned partition {partition}"),

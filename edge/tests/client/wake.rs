@@ -15,7 +15,9 @@ use std::time::Duration;
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
 const DAY: Duration = Duration::from_secs(86_400);
-const OPTIONS: Options<'_> = Options::new("localhost:9092");
+/// Without an id, each wake would begin with a request for a producer id.
+const DEVICE: &[u8] = b"sensor-7";
+const OPTIONS: Options<'_> = Options::new("localhost:9092").device_id(DEVICE);
 const TOPIC: &str = "readings";
 
 /// Returns a cluster with one partition of readings, behind a link with a round trip of 200 ms.

@@ -26,7 +26,9 @@ impl Item {
     pub fn of(event: Event<'_>) -> Option<Self> {
         match event {
             Event::Record(record) => Some(Self::Record(record.into())),
-            Event::Long { begin, length } => Some(Self::Long { begin: begin.into(), length }),
+            Event::Long { head, value_len } => {
+                Some(Self::Long { begin: head.into(), length: value_len })
+            }
             Event::Missed { records } => Some(Self::Missed { records }),
             Event::Error(cause) => Some(Self::Error(cause)),
             _ => None,

@@ -203,7 +203,7 @@ impl Assignment<'_> {
         self.forget_long_record(topic, id)
     }
 
-    fn add_missed(&mut self, cx: &mut Context<'_>, topic: TopicId, count: u64) {
+    pub(super) fn add_missed(&mut self, cx: &mut Context<'_>, topic: TopicId, count: u64) {
         let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
         (subscription.has_gap, subscription.missed) =
             (true, subscription.missed.saturating_add(count));

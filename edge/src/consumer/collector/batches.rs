@@ -4,6 +4,7 @@ use crate::base::wakers::Interest;
 use crate::consumer::assignment::Assignment;
 use crate::consumer::batch::{Origin, end_offset, size_of_batch};
 use crate::consumer::buffer::Arrival;
+use crate::consumer::buffer::stream::Pass;
 use crate::consumer::collector::Collector;
 use crate::consumer::partition::AssignedPartition;
 use crate::consumer::request::ConsumerRequest;
@@ -115,6 +116,7 @@ impl Collector<'_> {
                 }
             }
             if self.buffer.arrival() == Arrival::Streaming {
+                self.has_passed_unverified = false;
                 assignment.subscriptions.get_mut(origin.topic)?.add_batch(0, cx.now());
             }
         }
@@ -129,7 +131,7 @@ impl Collector<'_> {
         request: &ConsumerRequest,
         header: &BatchHeader,
     ) -> Option<()> {
-        let arrival = self.buffer.arrival();
+        let (arrival, pass) = (self.buffer.arrival(), self.buffer.pass());
         let checked = match arrival {
             _ if !self.buffer.is_complete() => return Some(()),
             Arrival::Kept => self.buffer.whole().and_then(|batch| batch.verify_crc()),
@@ -137,6 +139,10 @@ impl Collector<'_> {
             _ => return self.buffer.finish().ok(),
         };
         let Err(error) = checked else {
+            if pass != Pass::Reading {
+                return self.await_next_pass(assignment, cx, pass).and(None);
+            }
+            self.marked.take_if(|(owner, _)| request.partition == Some(*owner));
             let partition = receiver(assignment, request)?;
             partition.forget_corruptions();
             return match arrival {
@@ -149,14 +155,36 @@ impl Collector<'_> {
         };
         let origin = request.origin()?;
         if arrival == Arrival::Streaming {
-            assignment.partitions.get_mut(origin.partition)?.repeat_batch();
-            cx.wake(Interest::Store);
             self.drop_records(assignment, cx, origin.topic);
+            if self.has_passed_unverified {
+                assignment.partitions.get_mut(origin.partition)?.repeat_batch();
+                cx.wake(Interest::Store);
+            }
         }
         if assignment.partitions.get_mut(origin.partition)?.count_corruption(cx) {
             self.skip_arriving(assignment, cx, origin, end_offset(header), error.kind);
         }
         None
+    }
+
+    /// Has a streamed batch fetched again, which has turned out to be intact only after its records were withheld.
+    fn await_next_pass(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &mut Context<'_>,
+        pass: Pass,
+    ) -> Option<()> {
+        let Origin { topic, partition } = self.buffer.batch_at(0)?.0.origin;
+        // A long record that is still open has only waited for the checksum.
+        if assignment.subscriptions.get(topic)?.long_record.is_some() {
+            self.end_long_record(assignment, cx, topic);
+        }
+        self.drop_records(assignment, cx, topic);
+        if pass == Pass::Marking {
+            self.marked = Some((partition, cx.now() + cx.timing.request_timeout(true)));
+        }
+        assignment.partitions.get_mut(partition)?.forget_corruptions();
+        Some(())
     }
 
     /// Lets the program read the arriving batch, all of which is here, unless it has to wait for room to be decompressed.
@@ -208,7 +236,7 @@ impl Collector<'_> {
         usize::MAX
     }
 
-    /// Forgets the arriving batch at the end of a response. The program can still read the complete records of a streamed one.
+    /// Forgets the arriving batch at the end of a response. The program can still read the intact records of a streamed one.
     pub(super) fn abandon_batch(&mut self, assignment: &mut Assignment<'_>, cx: &mut Context<'_>) {
         if let Some((batch, _)) = self.buffer.streamed()
             && let Some(subscription) = assignment.subscriptions.get_mut(batch.origin.topic)

@@ -8,6 +8,7 @@ use crate::base::time::{NEVER, Time};
 use crate::consumer::assignment::Assignment;
 use crate::consumer::buffer::{MAX_FETCH, SPEEDUP};
 use crate::consumer::collector::Collector;
+use crate::consumer::partition::{AssignedPartition, AssignmentId};
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::subscription::Subscription;
 use crate::context::Context;
@@ -29,6 +30,24 @@ impl Collector<'_> {
     /// Returns the time before which no request is sent, since the program is about to want more of a topic.
     pub(in crate::consumer) fn busy_until(&self, assignment: &Assignment<'_>) -> Time {
         holders(assignment).map(|(_, known)| known.arrived_at + HOLD).max().unwrap_or(0)
+    }
+
+    /// Returns the time until which a partition has to leave the buffer's marks to another one, which is about to use them.
+    pub(in crate::consumer) fn marks_taken_until(
+        &self,
+        assignment: &Assignment<'_>,
+        id: AssignmentId,
+    ) -> Time {
+        let is_reading = |owner: &AssignedPartition| {
+            let subscription = assignment.subscriptions.get(owner.topic());
+            !owner.is_failing()
+                && !owner.is_revoked()
+                && subscription.is_some_and(|known| !known.is_paused)
+        };
+        let marked = self.marked.filter(|(owner, _)| {
+            *owner != id && assignment.partitions.get(*owner).is_some_and(is_reading)
+        });
+        marked.map_or(0, |(_, until)| until)
     }
 
     /// Returns the time for which the program has left the records of a topic unread.

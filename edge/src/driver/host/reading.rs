@@ -9,6 +9,11 @@ use std::time::Duration;
 /// Defines the calls that never wait, and so are the same for threads and for tasks.
 macro_rules! position_calls {
     () => {
+        /// Gives up the rest of a [long](crate::Event::Long) record, if there is one. The next commit includes that record.
+        pub fn skip_rest(&mut self) {
+            self.handle.with(|core, topic| core.skip_rest(topic));
+        }
+
         /// Returns `true` if the program has taken all committed records that the brokers have lately had in the chosen partitions, like
         /// [`Consumer::is_caught_up`](crate::Consumer::is_caught_up) on a device.
         pub fn is_caught_up(&self) -> bool {
@@ -45,18 +50,25 @@ macro_rules! position_calls {
 /// # Long records, partitions and positions
 impl<'c> Consumer<'c> {
     /// Copies the next chunk of a [long](crate::Event::Long) record to `buffer`, and returns its size, like
-    /// [`Consumer::rest`](crate::Consumer::rest) on a device. Returns 0 after the last chunk.
-    pub fn rest(&mut self, buffer: &mut [u8]) -> usize {
+    /// [`Consumer::rest`](crate::Consumer::rest) on a device. Returns 0 once the whole value has arrived intact.
+    ///
+    /// # Errors
+    /// The errors on a device, such as for a damaged value.
+    pub fn rest(&mut self, buffer: &mut [u8]) -> Result<usize, Cause> {
         self.handle.wait(|core, _| self.handle.poll_chunk(core, buffer))
     }
 
     /// Copies a chunk like [`rest`](Self::rest), but returns `None` if there is none within `timeout`.
-    pub fn rest_timeout(&mut self, buffer: &mut [u8], timeout: Duration) -> Option<usize> {
+    pub fn rest_timeout(
+        &mut self,
+        buffer: &mut [u8],
+        timeout: Duration,
+    ) -> Option<Result<usize, Cause>> {
         self.handle.wait_timeout(timeout, |core, _| self.handle.poll_chunk(core, buffer))
     }
 
     /// Does the same as [`rest`](Self::rest) without waiting. Returns `None` if the next chunk has not arrived yet.
-    pub fn try_rest(&mut self, buffer: &mut [u8]) -> Option<usize> {
+    pub fn try_rest(&mut self, buffer: &mut [u8]) -> Option<Result<usize, Cause>> {
         self.handle.with(|core, _| self.handle.poll_chunk(core, buffer))
     }
 
@@ -112,8 +124,12 @@ impl<'c> Consumer<'c> {
 
 /// # Long records, partitions and positions
 impl<'c> AsyncConsumer<'c> {
-    /// Copies the next chunk of a [long](crate::Event::Long) record to `buffer`, and returns its size. Returns 0 after the last chunk.
-    pub async fn rest(&mut self, buffer: &mut [u8]) -> usize {
+    /// Copies the next chunk of a [long](crate::Event::Long) record to `buffer`, and returns its size, like
+    /// [`Consumer::rest`](crate::Consumer::rest) on a device. Returns 0 once the whole value has arrived intact.
+    ///
+    /// # Errors
+    /// The errors on a device, such as for a damaged value.
+    pub async fn rest(&mut self, buffer: &mut [u8]) -> Result<usize, Cause> {
         self.handle.client().until_polled(|core| self.handle.poll_chunk(core, buffer)).await
     }
 

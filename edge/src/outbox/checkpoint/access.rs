@@ -124,6 +124,14 @@ impl Checkpoint {
         self.search = search;
     }
 
+    pub(crate) fn is_repeating(&self) -> bool {
+        self.is_repeating
+    }
+
+    pub(crate) fn set_repeating(&mut self) {
+        self.is_repeating = true;
+    }
+
     pub(crate) fn set_create_time(&mut self, has_create_time: bool) {
         self.has_create_time = has_create_time;
     }

@@ -4,7 +4,9 @@ use crate::base::bytes::copy;
 use crate::base::fingerprint::Fingerprint;
 use crate::producer::record::PartitionId;
 use crate::producer::sender::Sender;
-use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, Compression, Decompress};
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
+use kafka_codec::record::{self, Decompress};
+use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, Compression};
 
 /// The number of bytes of a batch header that the batch's length counts.
 const COUNTED_HEADER_LEN: u32 = BATCH_HEADER_LEN as u32 - 12;
@@ -56,13 +58,29 @@ impl BatchDigest {
         id: PartitionId,
         header: &BatchHeader,
     ) -> Option<Fingerprint> {
-        let mut compression = header.attributes.compression();
+        let compression = header.attributes.compression();
         if compression != Compression::None {
             let (body, out) = sender.scratch(id)?.split_at_mut_checked(body_len(header) as usize)?;
-            let len = compression.decompress(body, out).ok()?;
+            let len = decompress(compression, body, out)?;
             self.0.add(out.get(..len)?);
         }
         Some(self.0.digest)
+    }
+}
+
+/// Decompresses with the codecs that the client can have written, so that a program that only produces links no others.
+#[allow(unused_variables, reason = "there may be no codec")]
+fn decompress(compression: Compression, body: &[u8], out: &mut [u8]) -> Option<usize> {
+    match compression {
+        #[cfg(feature = "gzip")]
+        Compression::Gzip => record::GzipDecoder::new().decompress(body, out).ok(),
+        #[cfg(feature = "snappy")]
+        Compression::Snappy => { record::Snappy::FRAMED }.decompress(body, out).ok(),
+        #[cfg(feature = "lz4")]
+        Compression::Lz4 => { record::Lz4::STANDARD }.decompress(body, out).ok(),
+        #[cfg(feature = "zstd")]
+        Compression::Zstd => record::ZstdDecoder::new().decompress(body, out).ok(),
+        _ => None,
     }
 }
 

@@ -68,6 +68,10 @@ impl Sender<'_> {
                 self.identity.renounce()
             }
             _ if is_about_sequence(error) => {}
+            // A leader that was replaced waits for its followers in vain, and would name itself again, for any topic.
+            ErrorCode::RequestTimedOut => {
+                cx.topics.invalidate_all(cx.brokers.other_than(partition.leader()))
+            }
             _ => cx.topics.invalidate(partition.topic()),
         }
     }

@@ -85,6 +85,24 @@ impl Sender<'_> {
         }
     }
 
+    /// Returns the leader epoch of a partition, or -1.
+    pub(crate) fn leader_epoch(&self, topic: TopicId, index: i32) -> i32 {
+        self.partitions
+            .at(topic, Target::Index(index))
+            .next()
+            .map_or(-1, |(_, partition)| partition.leader_epoch())
+    }
+
+    pub(crate) fn forget_leader_epochs(&mut self, topic: TopicId) {
+        let mut previous = None;
+        while let Some(id) = self.partitions.next_in(topic, previous)
+            && let Some(partition) = self.partitions.get_mut(id)
+        {
+            partition.set_leader_epoch(-1);
+            previous = Some(id);
+        }
+    }
+
     /// Returns the leader for a slot that is about to be added, if the metadata has it and no other slot has the index.
     pub(crate) fn leader_of_new(
         &self,
@@ -162,6 +180,7 @@ impl Sender<'_> {
     ) {
         let Some(partition) = self.partitions.get_mut(id) else { return };
         partition.set_leader(None);
+        partition.set_leader_epoch(-1);
         partition.set_log_offset(0);
         keeper.handle(self, cx, id, Notice::LogReplaced);
     }

@@ -107,7 +107,7 @@ fn the_rest_of_a_long_record_follows() {
         panic!("it is not long")
     };
     let (mut found, mut chunk) = (begin.value, [0; 500]);
-    while let len @ 1.. = readings.rest_timeout(&mut chunk, PATIENCE).unwrap() {
+    while let len @ 1.. = readings.rest_timeout(&mut chunk, PATIENCE).unwrap().unwrap() {
         found.extend(&chunk[..len]);
     }
     assert_eq!(found, value);

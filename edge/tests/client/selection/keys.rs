@@ -26,6 +26,12 @@ fn grow(cluster: &Cluster, is_wanted: impl Fn(i32) -> bool) {
     cluster.add_partitions(TOPIC, new - old);
 }
 
+/// Returns the values of a wake, without the report that follows if the topic has gained several partitions.
+fn wake_after_growth(cluster: &Cluster, disk: &mut Disk) -> Vec<String> {
+    let values = wake::<1>(cluster, disk, OWN);
+    values.strip_prefix(&[MISSED.into()]).unwrap_or(&values).to_vec()
+}
+
 #[test]
 fn a_sleeping_sensor_reads_the_commands_in_the_partition_of_its_key() {
     let cluster = cluster(3, 100);
@@ -63,7 +69,7 @@ fn a_key_that_moves_while_the_device_sleeps_loses_and_repeats_nothing() {
         command(&cluster, "a b");
         grow(&cluster, is_wanted);
         command(&cluster, "c");
-        assert_eq!(wake::<1>(&cluster, disk, OWN), ["a", "b", "c"]);
+        assert_eq!(wake_after_growth(&cluster, disk), ["a", "b", "c"]);
 
         // A producer has not noticed the new partitions yet.
         append(&cluster, old, "late");
@@ -99,13 +105,27 @@ fn a_device_that_stays_up_reads_the_old_partition_until_producers_have_left_it()
 }
 
 #[test]
+fn a_partition_that_a_key_may_have_had_meanwhile_is_reported() {
+    let (cluster, disk) = (cluster(1, 10), &mut Disk::default());
+    wake::<1>(&cluster, disk, OWN);
+    let mut used = vec![partition_among(10)];
+    for value in ["between", "last"] {
+        grow(&cluster, |new| !used.contains(&new));
+        used.push(partition_among(cluster.partitions(TOPIC)));
+        command(&cluster, value);
+    }
+    assert_eq!(wake::<1>(&cluster, disk, OWN), [MISSED, "last"]);
+    assert_eq!(wake::<1>(&cluster, disk, OWN), NOTHING);
+}
+
+#[test]
 fn a_key_that_stays_or_returns_keeps_its_offset() {
     let (cluster, disk, first) = (cluster(1, 2), &mut Disk::default(), partition_among(2));
     wake::<1>(&cluster, disk, OWN);
     for (value, is_first) in [("stays", true), ("leaves", false), ("returns", true)] {
         grow(&cluster, |new| (new == first) == is_first);
         command(&cluster, value);
-        assert_eq!(wake::<1>(&cluster, disk, OWN), [value]);
+        assert_eq!(wake_after_growth(&cluster, disk), [value]);
     }
 }
 

@@ -107,18 +107,26 @@ fn given_offsets_are_committed_if_they_were_polled() {
 }
 
 #[test]
-fn a_commit_includes_a_long_record() {
+fn a_commit_ends_before_a_long_record_until_that_is_read_or_skipped() {
     let site = Site::new(Release::V4_4, 1);
+    site.append(1);
     (0..2).for_each(|_| site.cluster.append("jobs", 0, None, &[7; 500]));
     let mut jobs = site.join(MEMBER);
-    assert_eq!(site.poll(&mut jobs, 2), "assigned 0, long 0");
-    assert_eq!(
-        (site.wait(|| jobs.try_commit_offsets(&[(0, 1)])), site.committed()),
-        (Ok(()), vec![1])
-    );
-    assert_eq!(jobs.try_rest(&mut [0; 10]), Some(10));
-    assert_eq!(site.poll(&mut jobs, 1), "long 1");
+    assert_eq!(site.poll(&mut jobs, 3), "assigned 0, 0:0, long 1");
+    let unread = (Err(Cause::UnreadRecord), vec![1]);
+    assert_eq!((site.commit(&mut jobs), site.committed()), unread);
+    assert_eq!((site.wait(|| jobs.try_commit_offsets(&[(0, 2)])), site.committed()), unread);
+    assert!(matches!(jobs.try_poll(&mut [0; 100]), Some(Event::Problem(Cause::UnreadRecord))));
+    assert_eq!(jobs.try_rest(&mut []), Some(Err(Cause::UnreadRecord)));
+    assert_eq!(jobs.try_rest(&mut [0; 10]), Some(Ok(10)));
+    assert_eq!((site.commit(&mut jobs), site.committed()), unread);
+
+    // The call that returns 0 is not needed for a commit.
+    assert!(matches!(jobs.try_rest(&mut [0; 500]), Some(Ok(1..))));
     assert_eq!((site.commit(&mut jobs), site.committed()), (Ok(()), vec![2]));
+    assert_eq!(site.poll(&mut jobs, 1), "long 2");
+    jobs.skip_rest();
+    assert_eq!((site.commit(&mut jobs), site.committed()), (Ok(()), vec![3]));
 }
 
 #[test]
@@ -202,7 +210,7 @@ fn a_key_moves_only_after_the_records_of_its_old_partition_are_committed() {
     assert_eq!(site.poll(&mut jobs, 3), "assigned 0, 0:0, 0:1");
     site.cluster.add_partitions("jobs", 2);
     site.cluster.append("jobs", 2, None, b"job");
-    assert_eq!(site.poll(&mut jobs, 1), "revoked 0");
+    assert_eq!(site.poll(&mut jobs, 2), "Missed { records: 0 }, revoked 0");
     assert_eq!(site.within(30, || try_poll(&mut jobs)), None);
     assert!(block_on(jobs.poll_until_caught_up(&mut [0; 100])).is_none());
 

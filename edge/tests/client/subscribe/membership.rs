@@ -212,6 +212,7 @@ fn a_batch_that_outlasts_the_session_is_reported_and_needs_a_longer_one() {
             let mut has_expired = false;
             site.within(400, || {
                 has_expired |= causes(kafka).contains(&Cause::SessionExpired);
+                while matches!(jobs.try_rest(&mut [0; 500]), Some(Ok(1..))) {}
                 while try_poll(&mut jobs).is_some() {}
                 None::<()>
             });

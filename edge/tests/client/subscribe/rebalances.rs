@@ -81,6 +81,7 @@ fn a_leader_without_slots_for_the_topics_of_others_resigns() {
 
     let memory = Box::leak(Box::new(Memory::<8192, 16, 16>::new()));
     let large = Device::new(&site.cluster, memory, MEMBER);
+    (0..12).for_each(|number| site.cluster.create_topic(&format!("t{number}"), 1));
     let topics: Vec<_> = (0..12)
         .map(|number| large.kafka.subscribe(&format!("t{number}"), Start::Oldest).unwrap())
         .collect();

@@ -200,8 +200,8 @@ fn a_long_record() {
     while cluster.now() < end {
         let mut buffer = [0; 700];
         let text = match consumer.try_rest(&mut buffer) {
-            Some(0) => consumer.try_poll(&mut buffer).as_ref().map(describe),
-            rest => rest.map(|len| format!("- reads {len} more bytes")),
+            Some(Ok(0)) => consumer.try_poll(&mut buffer).as_ref().map(describe),
+            rest => rest.map(|len| format!("- reads {} more bytes", len.unwrap())),
         };
         match text {
             Some(text) => run.note(&text),

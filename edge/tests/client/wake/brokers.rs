@@ -1,7 +1,7 @@
 //! A sensor whose partitions are on several brokers.
 
 use super::sensor::Sensor;
-use super::{MINUTE, OPTIONS, SECOND, TOPIC, cluster, log};
+use super::{DEVICE, MINUTE, OPTIONS, SECOND, TOPIC, cluster, log};
 use kafka_edge::{Options, Record, Selection, Start};
 use kafka_sim::{Cluster, Settings};
 use std::time::Duration;
@@ -35,8 +35,10 @@ fn commands_come_from_the_leader_of_the_readings_if_that_has_a_copy() {
         for (partition, key) in (0..3).zip(KEYS) {
             let cluster = with_topic(3, "commands");
             cluster.add_partitions(TOPIC, 12);
-            let mut sensor =
-                Sensor { key: Some(key), ..Sensor::new(&cluster, Options::new(bootstrap)) };
+            let mut sensor = Sensor {
+                key: Some(key),
+                ..Sensor::new(&cluster, Options::new(bootstrap).device_id(DEVICE))
+            };
             (0..2).for_each(|_| _ = wake(&mut sensor, partition));
             let (time, connections) = wake(&mut sensor, partition);
             assert!(time < SECOND / 2 && connections == 1, "{time:?}, {connections}");
@@ -80,7 +82,7 @@ fn wakes_that_reach_only_one_broker_starve_none() {
 fn a_long_poll_moves_to_the_leader_of_the_readings() {
     for bootstrap in ["localhost:9092", "localhost:9093", "localhost:9094"] {
         let cluster = with_topic(3, "commands");
-        let options = Options::new(bootstrap).fetch_max_wait(5 * MINUTE);
+        let options = Options::new(bootstrap).device_id(DEVICE).fetch_max_wait(5 * MINUTE);
         Sensor::new(&cluster, options).boot(|awake| {
             let mut commands = awake.kafka.subscribe("commands", Start::Oldest).unwrap();
             awake.finish(&mut commands);

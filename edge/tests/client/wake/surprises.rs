@@ -1,7 +1,7 @@
 //! The cluster has changed while the sensor slept.
 
 use super::sensor::Sensor;
-use super::{MINUTE, OPTIONS, SECOND, TOPIC, cluster, log, one_broker};
+use super::{DEVICE, MINUTE, OPTIONS, SECOND, TOPIC, cluster, log, one_broker};
 use kafka_edge::{ApiKey, Cause, ErrorCode, Limit, Login, Options, Promise, Start};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use test_support::items::Items;
@@ -35,7 +35,7 @@ fn the_leader_has_another_address() {
     cluster.add_alias("bootstrap:9092");
     let leader = cluster.leader(TOPIC, 0).unwrap();
     let moved = survives(&cluster, |sensor| {
-        sensor.options = Options::new("bootstrap:9092");
+        sensor.options = Options::new("bootstrap:9092").device_id(DEVICE);
         sensor.wake();
         cluster.move_broker(leader, "elsewhere", 9092);
     });
@@ -76,7 +76,8 @@ fn a_changed_bootstrap_list_overrules_the_store() {
         (one_broker(), cluster(Settings { brokers: 1, port: 7000, ..Settings::default() }));
     new.set_cluster_id("new");
     let moved = survives(&old, |sensor| {
-        (sensor.cluster, sensor.options) = (new.clone(), Options::new("localhost:7000"));
+        (sensor.cluster, sensor.options) =
+            (new.clone(), Options::new("localhost:7000").device_id(DEVICE));
         assert_eq!(sensor.wake().0.connections, 2, "one finds the new cluster, and one uses it");
     });
     assert_eq!(moved, [2, 3, 4]);
@@ -108,7 +109,7 @@ fn brokers_that_were_upgraded_take_one_round_trip() {
 fn wakes_shorter_than_the_timeout_get_past_a_silent_leader() {
     let cluster = one_broker();
     cluster.add_alias("bootstrap:9092");
-    let mut sensor = Sensor::new(&cluster, Options::new("bootstrap:9092"));
+    let mut sensor = Sensor::new(&cluster, Options::new("bootstrap:9092").device_id(DEVICE));
     sensor.wake();
     // The sensor learns this address, and the broker then gives it up.
     cluster.move_broker(1, "silent", 9092);
@@ -154,7 +155,7 @@ fn a_refused_password_leaves_nothing_in_doubt() {
 fn the_brokers_can_be_changed_at_run_time() {
     for has_store in [false, true] {
         let cluster = one_broker();
-        let options = Options::new("gone:9092").retry_backoff(10 * MINUTE);
+        let options = Options::new("gone:9092").device_id(DEVICE).retry_backoff(10 * MINUTE);
         Sensor { has_store, ..Sensor::new(&cluster, options) }.boot(|awake| {
             awake.measure();
             awake.work(MINUTE);

@@ -17,6 +17,7 @@ use kafka_edge::{
     Consumer, Event, Login, Memory, Options, Outcome, PowerOff, Promise, Record, Selection, Start,
     Status,
 };
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 pub(crate) const MINUTE: Duration = Duration::from_secs(60);
@@ -27,6 +28,7 @@ pub(crate) const RETENTION: Duration = Duration::from_secs(7 * 86_400);
 /// A device's program, and its flash.
 pub(crate) struct Sensor<'a> {
     pub(crate) options: Options<'a>,
+    pub(crate) id: [u8; 4],
     pub(crate) security: Option<Security>,
     pub(crate) topic: &'a str,
     pub(crate) key: Option<String>,
@@ -65,9 +67,11 @@ pub(crate) fn plain() -> Login<'static> {
 impl<'a> Sensor<'a> {
     /// Returns a new device with a clock and default settings.
     pub(crate) fn new(brokers: &'a str, topic: &'a str) -> Self {
+        static COUNT: AtomicU32 = AtomicU32::new(0);
         let (options, flash) = (Options::new(brokers), Flash::blank(flash::PAGES));
         Self {
             options,
+            id: COUNT.fetch_add(1, Ordering::Relaxed).to_be_bytes(),
             security: None,
             topic,
             key: None,
@@ -94,7 +98,7 @@ impl<'a> Sensor<'a> {
     /// Boots, takes a reading if there is one, and runs until all is done or the power fails.
     pub(crate) fn wake(&self, value: Option<&str>, plan: Plan<'_>) -> Wake {
         let mut memory = Memory::<4096>::new();
-        let (kafka, runner) = kafka_edge::with_options(&mut memory, self.options);
+        let (kafka, runner) = kafka_edge::with_options(&mut memory, self.options.device_id(&self.id));
         let mut link = Link::new(runner.into_steps(), Modem::new(self.security), plan);
         if self.has_clock {
             link.steps.set_time(link.now, unix_ms() - plan.ago.as_millis() as i64);

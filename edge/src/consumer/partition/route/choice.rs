@@ -1,6 +1,7 @@
 //! Chooses the broker for a partition's next request.
 
 use crate::base::ids::NodeId;
+use crate::cluster::topics::TopicTag;
 use crate::consumer::partition::route::Route;
 use crate::consumer::partition::{AssignedPartition, Kind};
 
@@ -11,6 +12,26 @@ impl AssignedPartition {
 
     pub(crate) fn leader_epoch(&self) -> i32 {
         self.route.leader_epoch
+    }
+
+    /// Returns the leader's epoch, or until that is known the epoch of the position, if it is in the topic with this tag.
+    pub(crate) fn reached_epoch(&self, tag: TopicTag) -> i32 {
+        let lineage = self.lineage();
+        let is_same_topic = [TopicTag::NONE, tag].contains(&lineage.topic());
+        if self.leader_epoch() < 0 && is_same_topic {
+            lineage.leader_epoch()
+        } else {
+            self.leader_epoch()
+        }
+    }
+
+    /// Forgets a leader that is older than the position. Returns `true` in that case.
+    pub(crate) fn forget_replaced_leader(&mut self) -> bool {
+        let is_replaced = (0..self.lineage().leader_epoch()).contains(&self.leader_epoch());
+        if is_replaced {
+            self.route = Route::UNKNOWN;
+        }
+        is_replaced
     }
 
     pub(crate) fn read_replica(&self) -> Option<NodeId> {

@@ -2,6 +2,7 @@
 
 mod sections;
 
+use crate::driver::host::tls::pem::sections::{certificates, normalize};
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -14,7 +15,7 @@ pub(super) fn read_certificates(
     file: &[u8],
     name: &str,
 ) -> io::Result<Vec<CertificateDer<'static>>> {
-    match sections::certificates(file) {
+    match certificates(file) {
         Ok(all) if all.is_empty() => Err(unreadable(file, name, "x509", &pem::Error::NoItemsFound)),
         all => all.map_err(|fault| invalid(&format!("{name} {fault}"))),
     }
@@ -22,7 +23,7 @@ pub(super) fn read_certificates(
 
 /// Returns the first private key of a file.
 pub(super) fn read_key(file: &[u8], provider: &CryptoProvider) -> io::Result<Arc<dyn SigningKey>> {
-    let text = sections::normalize(file);
+    let text = normalize(file);
     // The marks of PKCS #8, and of OpenSSL's older formats.
     if text.contains("BEGIN ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED") {
         return Err(invalid(

@@ -100,11 +100,9 @@ impl<'w, 'd> Subscriber<'w, 'd> {
                     return self.poll_commit(task, site, oracle);
                 }
             }
-            Some(Event::Record(begin)) => {
-                return Ok(Polled::Record { begin, len: begin.value.len() });
-            }
-            Some(Event::Long { begin, length }) => {
-                return Ok(Polled::Record { begin, len: length });
+            Some(Event::Record(record)) => return Ok(Polled::Record(record)),
+            Some(Event::Long { head, value_len }) => {
+                return Ok(Polled::Long { head, value_len });
             }
             Some(Event::Missed { records }) => {
                 self.forget_offsets();
@@ -132,7 +130,7 @@ impl<'w, 'd> Subscriber<'w, 'd> {
         Ok(Polled::Handled)
     }
 
-    pub fn rest(&mut self, task: Option<&Task>, buffer: &mut [u8]) -> Option<usize> {
+    pub fn rest(&mut self, task: Option<&Task>, buffer: &mut [u8]) -> Option<Result<usize, Cause>> {
         let consumer = self.consumer.as_mut()?;
         match task {
             Some(task) => task.poll(consumer.rest(buffer)),
