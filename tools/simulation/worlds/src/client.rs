@@ -40,6 +40,8 @@ impl Client {
                     ChosenStarts,
                     PollPauses,
                     SecondMember,
+                    DeviceId,
+                    ReplacedLeaders,
                 ]))
             }
             // The features that need one of these are never drawn either.
@@ -56,6 +58,7 @@ impl Client {
                 TlsScheme,
                 FullStore,
                 MissingKeys,
+                DeviceId,
             ]),
         };
         Features::all().without(foreign).possible(self.given())

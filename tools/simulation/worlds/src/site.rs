@@ -35,6 +35,8 @@ pub struct Site<'w> {
     is_mended: bool,
     has_quotas: bool,
     appended: usize,
+    /// The time until which a replaced leader may serve clients.
+    isolated_until: Duration,
     mailbox: Option<Mailbox<'w>>,
 }
 
@@ -66,6 +68,7 @@ impl<'w> Site<'w> {
                 is_mended: false,
                 has_quotas: true,
                 appended: 0,
+                isolated_until: Duration::ZERO,
                 mailbox: Mailbox::new(world),
             };
         site.build();

@@ -80,7 +80,7 @@ pub enum Change {
 }
 
 /// The features that are episodes of a story.
-const EPISODES: [Feature; 44] = {
+const EPISODES: [Feature; 45] = {
     use Feature::*;
     [
         InvalidNames,
@@ -127,6 +127,7 @@ const EPISODES: [Feature; 44] = {
         Assigns,
         PollPauses,
         SecondMember,
+        ReplacedLeaders,
     ]
 };
 

@@ -100,6 +100,11 @@ impl World {
         !self.features.any(&[Feature::EventHubs, Feature::Redpanda, Feature::Kafka2_1])
     }
 
+    /// Returns `true` if a Fetch response tells where the logs diverge after an unclean election.
+    pub fn tells_divergence(&self) -> bool {
+        self.has_topic_ids() && !self.has(Feature::WarpStream)
+    }
+
     /// Returns `true` if the cluster may destroy acknowledged records.
     pub fn destroys_records(&self) -> bool {
         self.features.any(&[

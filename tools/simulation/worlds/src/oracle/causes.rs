@@ -19,6 +19,7 @@ pub fn check(world: &World, cause: Cause) -> Verdict {
             Doubts,
             Crashes,
             Unreplicated,
+            ReplacedLeaders,
             Outages,
             Nat,
             BrokersRetire,
@@ -33,7 +34,7 @@ pub fn check(world: &World, cause: Cause) -> Verdict {
         Cause::Throttled => &[FetchQuota, ProduceQuota],
         Cause::Broker(ErrorCode::UnknownServerError) => &[Faults],
         Cause::Broker(ErrorCode::InvalidProducerIdMapping) => &[InvalidIds],
-        Cause::Broker(_) => return Ok(()),
+        Cause::Broker(_) | Cause::Refused(_) => return Ok(()),
         _ => &[],
     };
     ensure!(

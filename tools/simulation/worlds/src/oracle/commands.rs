@@ -19,12 +19,29 @@ use kafka_sim::{Effect, Fault};
 use std::collections::BTreeSet;
 
 /// The place of the next command.
-///
-/// It has no leader epoch, since the sensor does not promise to notice a truncated log that has grown past its offset again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Place {
     Oldest,
-    At { identity: usize, offset: usize },
+    /// The commands before `offset` are from posts before `posts`.
+    At {
+        identity: usize,
+        offset: usize,
+        posts: usize,
+    },
+}
+
+impl Version {
+    fn place(&self, identity: usize, offset: usize) -> Place {
+        let last = offset.checked_sub(1).and_then(|offset| self.entries.get(offset));
+        Place::At { identity, offset, posts: last.map_or(0, |entry| entry.post + 1) }
+    }
+
+    /// Returns the offset at which this log diverges from the one that was read up to `offset`, if it does.
+    fn divergence(&self, offset: usize, posts: usize) -> Option<usize> {
+        // Retention also deletes the epochs that would tell an earlier offset.
+        let end = self.entries.partition_point(|entry| entry.post < posts).max(self.start);
+        Some(end).filter(|end| *end < offset)
+    }
 }
 
 pub struct Inbox<'w> {
@@ -38,6 +55,8 @@ pub struct Inbox<'w> {
     has_unconfirmed: bool,
     /// `true` if the last wake has read the log to its end, and the log has not changed since that wake began.
     is_read: bool,
+    /// `true` if a replaced leader may have served this wake.
+    may_be_stale: bool,
     work: Work,
 }
 
@@ -51,6 +70,7 @@ impl<'w> Inbox<'w> {
             is_awake: false,
             has_unconfirmed: false,
             is_read: false,
+            may_be_stale: false,
             work: Work::default(),
         }
     }
@@ -75,6 +95,7 @@ impl<'w> Inbox<'w> {
             return;
         }
         self.history.sync(site);
+        self.may_be_stale |= site.has_replaced_leader();
         self.is_read &= self.is_unchanged();
         if self.is_awake {
             self.spread();
@@ -90,11 +111,11 @@ impl<'w> Inbox<'w> {
         for version in self.history.versions() {
             let Some(identity) = version.identity else { continue };
             if self.reached.contains(&Place::Oldest) {
-                self.reached.insert(Place::At { identity, offset: version.start });
+                self.reached.insert(version.place(identity, version.start));
             }
             for (offset, entry) in version.entries.iter().enumerate().skip(version.start) {
-                if entry.is_gone && self.reached.contains(&Place::At { identity, offset }) {
-                    self.reached.insert(Place::At { identity, offset: offset + 1 });
+                if entry.is_gone && self.reached.iter().any(|place| matches!(*place, Place::At { identity: own, offset: at, .. } if (own, at) == (identity, offset))) {
+                    self.reached.insert(version.place(identity, offset + 1));
                 }
             }
         }
@@ -106,8 +127,11 @@ impl<'w> Inbox<'w> {
     /// Notes a call that begins a wake, unless one has begun.
     pub fn wake(&mut self, site: &Site<'_>) {
         if !self.is_awake {
+            self.may_be_stale = false;
             self.sync(site);
-            self.history.forget();
+            if !self.may_be_stale {
+                self.history.forget();
+            }
             self.reached.clone_from(&self.confirmed);
             (self.is_awake, self.has_unconfirmed, self.is_read) = (true, false, false);
         }
@@ -126,20 +150,27 @@ impl<'w> Inbox<'w> {
             let is_due = |place: &Place| match *place {
                 Place::Oldest => false,
                 // ListOffsets has no topic id, so a topic that is recreated within a wake can first show as a shorter log.
-                Place::At { identity, offset } if identity != own => {
+                Place::At { identity, offset, .. } if identity != own => {
                     let is_shorter = offset > version.first_end
                         && self.history.versions().iter().any(|old| old.identity == Some(identity));
                     command.offset == -1
                         && (command.value == Err(Skip::Recreated)
                             || command.value == Err(Skip::Truncated) && is_shorter)
                 }
-                Place::At { offset, .. } => self.is_next(site, version, offset, command),
+                Place::At { offset, posts, .. } => match version.divergence(offset, posts) {
+                    Some(end)
+                        if command.value == Err(Skip::Truncated)
+                            && command.offset + 1 == end as i64 =>
+                    {
+                        true
+                    }
+                    Some(_) if self.world.tells_divergence() => false,
+                    _ => self.is_next(site, version, offset, command),
+                },
             };
             if self.reached.iter().any(is_due) {
                 let next = usize::try_from(command.offset).map(|offset| offset + 1);
-                after.insert(
-                    next.map_or(Place::Oldest, |offset| Place::At { identity: own, offset }),
-                );
+                after.insert(next.map_or(Place::Oldest, |offset| version.place(own, offset)));
             }
         }
         ensure!(
@@ -165,14 +196,21 @@ impl<'w> Inbox<'w> {
         }
         let Some(entry) = log.entries.get(offset) else { return false };
         let mailbox = site.mailbox();
-        let Post { commands, size, is_compressed } = &mailbox.posts[entry.post];
+        let Post { commands, size, plain_size, is_compressed } = &mailbox.posts[entry.post];
         let ends_batch = entry.index + 1 == commands.len()
             && (offset - entry.index..=offset).contains(&next)
             && command.key.is_empty();
         let is_above_limit = mailbox.settings.max_batch_bytes.is_some_and(|limit| *size > limit);
         match command.value {
             Err(Skip::Corrupt) => return offset == next && self.repeats_damage(),
-            Err(Skip::Compressed) => return ends_batch && *is_compressed,
+            Err(Skip::Compressed) => {
+                let buffer = self.world.sensor.as_ref().map_or(0, |setup| setup.buffer);
+                let is_compressed = *is_compressed || self.world.has(Feature::WarpStream);
+                return ends_batch
+                    && is_compressed
+                    && size + plain_size > buffer
+                    && command.need as usize > buffer;
+            }
             Err(Skip::TooLarge) if ends_batch && is_above_limit => return true,
             _ => {}
         }
@@ -231,10 +269,12 @@ impl<'w> Inbox<'w> {
     pub fn sleep(&mut self, site: &Site<'_>, is_at_end: bool) -> Verdict {
         self.sync(site);
         self.is_awake = false;
+        // sensor/README.md: the sensor notices a replaced leader only at its next reading or check.
+        let is_at_end = is_at_end && !self.may_be_stale;
         self.is_read = is_at_end && self.is_unchanged();
         let is_end = |place: &Place| {
             self.history.versions().iter().any(|log| {
-                matches!(*place, Place::At { identity, offset }
+                matches!(*place, Place::At { identity, offset, .. }
                     if Some(identity) == log.identity && (log.first_end..=log.written).contains(&offset))
             })
         };

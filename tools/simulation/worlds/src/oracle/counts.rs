@@ -168,7 +168,9 @@ impl<'w> Counts<'w> {
             // docs/clients/delivery.md#a-batch-in-doubt: a broker's quota lets the search download nothing.
             Some(Doubt::SearchLimit) => evidence.has_throttled_search,
             // A batch in doubt cannot be resent as it was if the broker refuses its producer id.
-            Some(Doubt::OutOfSequence) => evidence.has_invalid_id && evidence.has_doubt,
+            Some(Doubt::OutOfSequence) if evidence.has_invalid_id && evidence.has_doubt => true,
+            // The same section: a replaced leader seems to have lost records.
+            Some(Doubt::LogGap | Doubt::OutOfSequence) => self.world.has(Feature::ReplacedLeaders),
             _ => false,
         };
         let is_excused = self.excused_at.is_some()

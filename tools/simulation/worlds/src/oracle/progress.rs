@@ -91,7 +91,18 @@ pub fn patience(world: &World) -> Duration {
     let delays: [(&[Feature], Duration); 6] = [
         // A request times out, or a broker is still down.
         (
-            &[Faults, Crashes, Doubts, Unreplicated, Outages, FullStore, Nat, SlowLink, Bandwidth],
+            &[
+                Faults,
+                Crashes,
+                Doubts,
+                Unreplicated,
+                ReplacedLeaders,
+                Outages,
+                FullStore,
+                Nat,
+                SlowLink,
+                Bandwidth,
+            ],
             3 * MINUTE,
         ),
         // Every other attempt goes to the bootstrap list, which has up to five entries. Each takes a backoff, and maybe a timeout.

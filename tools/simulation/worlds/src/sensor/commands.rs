@@ -137,6 +137,7 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         ensure!(!self.modem.is_connected(), "cost: receive leaves a connection open", "{result:?}");
         let is_true = match result {
             Ok(()) => status.waiting == 0 && own.is_none(),
+            Err(Cause::Refused(_)) => status.refused > 0,
             Err(cause) if cause == Cause::Pending => status.cause == Some(cause) && own.is_none(),
             Err(cause) => {
                 status.cause.filter(|first| *first != Cause::Pending).or(own) == Some(cause)

@@ -114,7 +114,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
 
     pub(super) fn flush(&mut self, end: Duration) -> Verdict {
         let (start, login) = (clock::now(), self.login());
-        let timeout = self.wake_time().min(end - start);
+        let (timeout, refused) = (self.wake_time().min(end - start), self.status().refused);
         let sensor = self.sensor.as_mut().expect("the power is on");
         let result = match login() {
             Some(_) => {
@@ -139,6 +139,14 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
                 || took + Duration::from_millis(2) >= timeout,
             "progress: flush does not retry after a policy violation",
             "{took:?} of {timeout:?}"
+        );
+        // A chip that does not respond hides the count.
+        let is_hidden = self.world.features.any(&[Feature::BusyChip, Feature::FlashGlitches]);
+        ensure!(
+            result.is_err() || self.status().refused == refused || is_hidden,
+            "truth: flush succeeds after a refusal",
+            "{:?}",
+            self.status()
         );
         if result.is_err() {
             self.pause_after_failure(start + timeout);

@@ -38,6 +38,8 @@ pub struct Post {
     /// The keys and the values.
     pub commands: Vec<(Option<String>, Option<String>)>,
     pub size: usize,
+    /// The size without compression.
+    pub plain_size: usize,
     pub is_compressed: bool,
 }
 
@@ -157,8 +159,7 @@ impl<'w> Site<'w> {
             CommandChange::StrikeLeader(effect) => {
                 let lasts = SECOND * mailbox.dice.size(1..=40) as u32;
                 let leader = cluster.leader(topic, partition);
-                trace!("world", "leader {leader:?}: {effect:?} for {lasts:?}");
-                return leader.into_iter().for_each(|node| cluster.strike(node, effect, lasts));
+                return leader.into_iter().for_each(|node| self.strike_node(node, effect, lasts));
             }
             CommandChange::DeleteTopic => {
                 cluster.delete_topic(topic);
@@ -220,6 +221,6 @@ impl<'w> Site<'w> {
         let (end, size) = (first as usize + commands.len(), batch.bytes().len());
         trace!("world", "commands {first}..{end} are posted, {size} B, {:?}", batch.compression());
         mailbox.written = mailbox.written.max(end);
-        mailbox.posts.push(Post { commands, size, is_compressed });
+        mailbox.posts.push(Post { commands, size, plain_size: len, is_compressed });
     }
 }

@@ -1,10 +1,11 @@
 //! The changes that aim at the partitions to which the device writes.
 
-use crate::clock::SECOND;
+use crate::clock::{self, SECOND};
 use crate::site::Site;
 use crate::trace::{short, trace};
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_sim::{Effect, Fault};
+use std::time::Duration;
 
 impl Site<'_> {
     /// Applies an effect to the leader of the busy partition.
@@ -12,9 +13,20 @@ impl Site<'_> {
         let partition = self.busy_partition(topic) as i32;
         if let Some(node) = self.cluster.leader(&self.world.topics[topic].name, partition) {
             let lasts = SECOND * self.dice.size(1..=40) as u32;
-            trace!("world", "leader {node}: {effect:?} for {lasts:?}");
-            self.cluster.strike(node, effect, lasts);
+            self.strike_node(node, effect, lasts);
         }
+    }
+
+    pub(super) fn strike_node(&mut self, node: i32, effect: Effect, lasts: Duration) {
+        trace!("world", "leader {node}: {effect:?} for {lasts:?}");
+        self.cluster.strike(node, effect, lasts);
+        if effect == Effect::Isolate {
+            self.isolated_until = self.isolated_until.max(clock::now() + lasts);
+        }
+    }
+
+    pub fn has_replaced_leader(&self) -> bool {
+        clock::now() < self.isolated_until
     }
 
     /// Plans a fault for the next Produce request, after which the client cannot know if the batch is written.

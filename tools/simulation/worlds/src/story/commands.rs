@@ -35,6 +35,7 @@ impl Episode<'_> {
                 self.interval(Change::Commands(Allow(false)), Change::Commands(Allow(true)))
             }
             Feature::CommandLeaders => self.move_command_leader(),
+            Feature::ReplacedLeaders => self.change(StrikeLeader(Effect::Isolate)),
             _ => unreachable!("{feature:?} is no episode"),
         }
         if self.dice.percent(70) {

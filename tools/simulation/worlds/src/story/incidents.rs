@@ -38,6 +38,9 @@ impl Episode<'_> {
         let event = match feature {
             Feature::Doubts => return self.doubt(topic),
             Feature::Unreplicated => return self.lag(topic),
+            Feature::ReplacedLeaders if self.world.commands.is_none() || self.dice.percent(50) => {
+                return self.isolate(topic);
+            }
             Feature::FullStore => return self.fill(topic),
             // The oracle for consumed records expects a log without gaps.
             Feature::Compaction | Feature::Retention if self.world.topics[topic].is_consumed => {
@@ -175,6 +178,16 @@ impl Episode<'_> {
         if self.dice.percent(60) {
             let effect = self.dice.pick(&[Effect::Crash, Effect::MoveLeaders]);
             self.events.push(Event::Change(Change::StrikeLeader(topic, effect)));
+        }
+    }
+
+    /// Replaces the leader without its knowledge, while the device still reaches it.
+    fn isolate(&mut self, topic: usize) {
+        self.events.push(Event::Change(Change::StrikeLeader(topic, Effect::Isolate)));
+        self.produce(topic);
+        self.events.push(Event::Wait(self.dice.seconds(1..=40)));
+        if self.dice.percent(30) && self.world.has(Feature::PowerCuts) {
+            self.events.push(Event::PowerCut);
         }
     }
 
