@@ -279,7 +279,9 @@ impl<'d> Program<'d> {
                 Event::Record(record) => {
                     assert_eq!(record.headers.iter().count(), record.headers.len())
                 }
-                Event::Long { head, value_len } => assert!(head.value.len() <= value_len, "{event:?}"),
+                Event::Long { head, value_len } => {
+                    assert!(head.value.len() <= value_len, "{event:?}")
+                }
                 _ => {}
             }
         }

@@ -98,7 +98,8 @@ impl<'a> Sensor<'a> {
     /// Boots, takes a reading if there is one, and runs until all is done or the power fails.
     pub(crate) fn wake(&self, value: Option<&str>, plan: Plan<'_>) -> Wake {
         let mut memory = Memory::<4096>::new();
-        let (kafka, runner) = kafka_edge::with_options(&mut memory, self.options.device_id(&self.id));
+        let (kafka, runner) =
+            kafka_edge::with_options(&mut memory, self.options.device_id(&self.id));
         let mut link = Link::new(runner.into_steps(), Modem::new(self.security), plan);
         if self.has_clock {
             link.steps.set_time(link.now, unix_ms() - plan.ago.as_millis() as i64);
