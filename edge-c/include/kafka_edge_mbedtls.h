@@ -33,7 +33,7 @@
 #endif
 
 #if !defined(MBEDTLS_HAVE_TIME_DATE) && !defined(KAFKA_EDGE_MBEDTLS_WITHOUT_DATE_CHECKS)
-#error "Expired certificates would pass: turn on MBEDTLS_HAVE_TIME_DATE or define KAFKA_EDGE_MBEDTLS_WITHOUT_DATE_CHECKS"
+#error "Expired certificates would pass: set MBEDTLS_HAVE_TIME_DATE or define KAFKA_EDGE_MBEDTLS_WITHOUT_DATE_CHECKS"
 #endif
 
 #ifdef __cplusplus
