@@ -77,15 +77,8 @@ impl<'d> Client<'d> {
             assignment.end_restore(topic);
         }
         if let Some(hooks) = self.optional.consumer {
-            // Partitions that were added since then are read from their oldest record on.
-            (hooks.assign_topic)(self, topic, count.unwrap_or(0));
-            if self.journal().may_have_evicted(topic) {
-                self.consumer.assignment_mut().report_missing_offsets(
-                    &mut self.cx,
-                    topic,
-                    count.is_some(),
-                );
-            }
+            let may_have_evicted = self.journal().may_have_evicted(topic);
+            (hooks.assign_restored)(self, topic, count, may_have_evicted);
         }
         self.cx.topics.invalidate(topic);
         self.cx.wake(Interest::Network);
