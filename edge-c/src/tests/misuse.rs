@@ -59,6 +59,7 @@ fn calls() -> Vec<(When, &'static str, &'static str, Call)> {
         Running kafka_edge_subscribe_partitions(text, pointer.cast(), 1, 0);
         Running kafka_edge_consume(text, pointer.cast(), 8, &mut zeroed());
         Running kafka_edge_consume_rest(text, pointer.cast(), 8, &mut 0);
+        Running kafka_edge_skip_rest(text);
         Running kafka_edge_commit(text);
         Running kafka_edge_commit_offset(text, 0, 0);
         Running kafka_edge_seek(text, 0, 0);
