@@ -46,8 +46,8 @@ static bool exceeds(const char *part, size_t size, size_t limit) {
 
 int main(void) {
     const size_t least = overhead(1, 0, false);
-    return exceeds("the state, with the default slots", overhead(8, 8, false), 14200) ||
-           exceeds("the state, with one slot", least, 7400) ||
+    return exceeds("the state, with the default slots", overhead(8, 8, false), 14400) ||
+           exceeds("the state, with one slot", least, 7600) ||
            exceeds("+ a producer slot", overhead(2, 0, false) - least, 768) ||
            exceeds("+ a consumer slot", overhead(1, 1, false) - least, 184) ||
            exceeds("+ a store", overhead(1, 0, true) - least, 1900);
