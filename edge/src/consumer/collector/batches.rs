@@ -87,6 +87,14 @@ impl Collector<'_> {
             }
             return None;
         };
+        // No checksum covers the base offset, but most wrong bits in it lead beyond the partition's end.
+        let partition = receiver(assignment, request)?;
+        if header.base_offset > fetch_offset
+            && partition.current_end().is_some_and(|end| header.base_offset >= end)
+        {
+            partition.back_off(cx);
+            return None;
+        }
         let missing =
             Some(size - BATCH_HEADER_LEN).filter(|len| *len <= request.records_left as usize)?;
         let is_control = header.attributes.is_control();
