@@ -88,6 +88,7 @@ fn inherited_records_weaken_the_promise_of_the_run_that_sends_them() {
     let status = start(&site, clone.store.image(), "clone").flush();
     assert_eq!(site.values("t", "inherited").len(), 10);
     assert_eq!((status.promise, status.uncertain), (Promise::AtLeastOnce, 5));
+    assert!(status.to_string().contains(", 5 uncertain"), "{status}");
 }
 
 #[test]
