@@ -7,7 +7,7 @@
 #   KAFKA_EDGE_FLASH_PAGE_SIZE      The page of its store, a multiple of what the chip erases: 4096
 #   KAFKA_EDGE_FLASH_WORD_SIZE      The word, up to 32 bytes and a multiple of what the chip writes: 8
 #   KAFKA_EDGE_FLASH_BUFFER_SIZE    The store's buffer, which limits the size of a record: 1024
-#   KAFKA_SENSOR_CODECS             The codecs that kafka-sensor reads besides Snappy and LZ4, from gzip;zstd: none
+#   KAFKA_SENSOR_CODECS             The codecs that kafka-sensor reads, out of the same four: snappy;lz4
 #   KAFKA_SENSOR_FLASH_PAGE_SIZE    The page of kafka-sensor's store, a power of two: 4096
 #   KAFKA_SENSOR_FLASH_WORD_SIZE    Its word, a power of two up to 32: 8
 #   KAFKA_EDGE_RUST_TARGET          The Rust target, if CMake cannot derive it from the C compiler

@@ -466,7 +466,8 @@ typedef struct kafka_sensor_command {
      */
     int skip;
     /**
-     * After KAFKA_SENSOR_SKIP_COMPRESSED, a size of the sensor's buffer that is enough for the batch. Otherwise 0.
+     * After KAFKA_SENSOR_SKIP_COMPRESSED, the size of the sensor's buffer that the batch needs. Otherwise 0. If the buffer cannot
+     * even hold the compressed bytes, this assumes that each record fits the subscription's memory together with its headers.
      */
     uint32_t needed_size;
 } kafka_sensor_command;

@@ -45,7 +45,8 @@ pub struct Command {
     pub value_size: usize,
     /// A KAFKA_SENSOR_SKIP_* after KAFKA_SENSOR_SKIPPED, and otherwise 0. Later releases may add reasons.
     pub skip: c_int,
-    /// After KAFKA_SENSOR_SKIP_COMPRESSED, a size of the sensor's buffer that is enough for the batch. Otherwise 0.
+    /// After KAFKA_SENSOR_SKIP_COMPRESSED, the size of the sensor's buffer that the batch needs. Otherwise 0. If the buffer cannot
+    /// even hold the compressed bytes, this assumes that each record fits the subscription's memory together with its headers.
     pub needed_size: u32,
 }
 

@@ -13,11 +13,12 @@ pub struct Command<'c> {
     pub key: &'c [u8],
     /// The record's value, or the reason why there is none.
     pub value: Result<&'c [u8], Skip>,
-    /// After [`Skip::Compressed`], a size of the sensor's buffer that is enough for the batch, in bytes. It is 0 if the codec's
-    /// feature is off, and for any other command.
+    /// After [`Skip::Compressed`], the size of the sensor's buffer that the batch needs, in bytes. It is 0 if the codec's feature
+    /// is off, and for any other command.
     ///
-    /// If the buffer cannot even hold the compressed bytes, this assumes that each command is as large as
-    /// [its own buffer](crate::Commands::new) allows, so less may do.
+    /// If the buffer cannot even hold the compressed bytes, the size of their content is unknown. This is then enough for records
+    /// that fit [the commands' buffer](crate::Commands::new) together with their headers. With larger ones, a buffer of this size
+    /// gives the exact figure.
     pub need: u32,
 }
 
@@ -34,7 +35,7 @@ pub enum Skip {
     /// the limit.
     TooLarge = 1,
     /// The whole batch is compressed, and does not fit [the sensor's buffer](crate::Sensor::open_with) together with its content.
-    /// [`Command::need`] has the size that it needs. If that is 0, enable the feature `gzip` or `zstd`.
+    /// [`Command::need`] has the size that it needs. If that is 0, enable the feature of its codec.
     Compressed,
     /// The batch is damaged in the same way in two downloads, or has a message format from before Kafka 0.11. Each
     /// offset of the batch is reported as a skip of its own. Check the broker's log and the topic's message format.

@@ -39,7 +39,7 @@
 //! |---|---|
 //! | `embedded-io-async` | `AsyncModem`, and the calls that end in `_async` |
 //! | `embassy-net` | Those, and `EmbassyTcp`, a modem for embassy-net 0.9 |
-//! | `gzip`, `zstd` | Commands with these codecs. Snappy and LZ4 need no feature |
+//! | `snappy`, `lz4`, `gzip`, `zstd` | Commands with these codecs. The first two are on by default |
 //! | `defmt` | `defmt::Format` for the status and the causes |
 #![no_std]
 #![cfg_attr(docsrs, feature(doc_cfg))]

@@ -1,8 +1,10 @@
-/* The memory of a small Cortex-M0: 64 KB of flash and 8 KB of RAM. QEMU's nRF51 has more. */
+/* The memory of a small Cortex-M0: 72 KB of flash and 8 KB of RAM. QEMU's nRF51 has more. */
 MEMORY
 {
     FLASH (rx) : ORIGIN = 0x00000000, LENGTH = 56K
     STORE (r) : ORIGIN = 0x0000e000, LENGTH = 8K
+    /* A store must never move, so the image continues after it. */
+    CONSTANTS (r) : ORIGIN = 0x00010000, LENGTH = 8K
     /* The stack is at the bottom of RAM, so an overflow faults instead of overwriting data. */
     STACK (rw) : ORIGIN = 0x20000000, LENGTH = 4608
     RAM (rw) : ORIGIN = 0x20001200, LENGTH = 8K - 4608
@@ -16,8 +18,9 @@ stack_top = ORIGIN(STACK) + LENGTH(STACK);
 /* There is no heap, and no symbol `end` from which newlib could grow one. */
 SECTIONS
 {
-    .text : { LONG(stack_top) KEEP(*(.vectors)) *(.text .text.* .rodata .rodata.*) } > FLASH
-    .data : ALIGN(8) { data_start = .; *(.data .data.*) data_end = .; } > RAM AT > FLASH
+    .text : { LONG(stack_top) KEEP(*(.vectors)) *(.text .text.*) } > FLASH
+    .rodata : { *(.rodata .rodata.*) } > CONSTANTS
+    .data : ALIGN(8) { data_start = .; *(.data .data.*) data_end = .; } > RAM AT > CONSTANTS
     .bss (NOLOAD) : ALIGN(8) { bss_start = .; *(.bss .bss.* COMMON) bss_end = .; } > RAM
     data_image = LOADADDR(.data);
     /* Nothing unwinds. */

@@ -2,8 +2,9 @@
 //!
 //! The compressed bytes are gathered at the start of that buffer, and decompressed behind them once the checksum has matched. So a
 //! codec takes no RAM between two batches.
+#![cfg_attr(not(feature = "snappy"), allow(unused, reason = "all codecs can be off"))]
 
-use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, Compression, Decompress, Lz4, Snappy};
+use kafka_codec::record::{self, BATCH_HEADER_LEN, BatchHeader, Compression, Decompress};
 use kafka_codec::{Chunk, ErrorKind};
 
 /// The bytes of a batch's header that its length covers.
@@ -24,7 +25,7 @@ pub(super) fn gather(header: &BatchHeader, chunk: &Chunk<'_>, buffer: &mut [u8])
     buffer.iter_mut().skip(at).zip(chunk.bytes).for_each(|(to, from)| *to = *from);
 }
 
-/// Decompresses the gathered bytes. `max_record_len` is the most that a record takes if its command can be returned.
+/// Decompresses the gathered bytes. `max_record_len` is the size of a record that has no headers, and fills the commands' buffer.
 #[inline(never)] // The stack of a codec is free again while the records are read.
 pub(super) fn decompress<'b>(
     header: &BatchHeader,
@@ -36,18 +37,20 @@ pub(super) fn decompress<'b>(
     let is_gathered = parts.is_some();
     let (input, output) = parts.unwrap_or_default();
     // `Compression` itself would link each codec that any crate of the program enables.
-    let result = match header.attributes.compression() {
-        Compression::Snappy => Snappy::default().decompress(input, output),
-        Compression::Lz4 => Lz4::default().decompress(input, output),
+    let result: kafka_codec::Result<usize> = match header.attributes.compression() {
+        #[cfg(feature = "snappy")]
+        Compression::Snappy => record::Snappy::default().decompress(input, output),
+        #[cfg(feature = "lz4")]
+        Compression::Lz4 => record::Lz4::default().decompress(input, output),
         #[cfg(feature = "gzip")]
-        Compression::Gzip => kafka_codec::record::GzipDecoder::new().decompress(input, output),
+        Compression::Gzip => record::GzipDecoder::new().decompress(input, output),
         #[cfg(feature = "zstd")]
-        Compression::Zstd => kafka_codec::record::ZstdDecoder::new().decompress(input, output),
+        Compression::Zstd => record::ZstdDecoder::new().decompress(input, output),
         _ => return Unpacked::Needs(0),
     };
     let need = |content: u32| Unpacked::Needs(content.saturating_add(len as u32));
     match result.map_err(|error| error.kind) {
-        // Producers need not write the size of the content, so only a bound is known.
+        // Producers need not write the size of the content, so it is estimated.
         _ if !is_gathered => need(max_record_len.saturating_mul(header.record_count as u32)),
         Ok(size) => {
             let attributes = header.attributes.with_compression(Compression::None);
