@@ -174,7 +174,8 @@ fn watch_producer(
         // A batch that arrives so late is dropped. No client could find out that it was stored.
         ensure(newest.is_none() || !call.is_abandoned(), ErrorCode::UnknownProducerId)?;
         let (expected, got) = (newest.map_or(0, next_sequence), batch.base_sequence);
-        if got > expected {
+        // An isolated broker has missed the batches that its successor has stored.
+        if got > expected && !state.brokers.is_outdated() {
             state.complaints.add(
                 state.now(),
                 call.origin().connection,

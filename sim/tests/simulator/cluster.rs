@@ -102,6 +102,15 @@ fn an_isolated_leader_is_replaced_and_acknowledges_nothing() {
 }
 
 #[test]
+fn batches_that_an_isolated_leader_has_missed_are_no_gap() {
+    let cluster = three_brokers();
+    cluster.strike(1, Effect::Isolate, DAY);
+    produce(&cluster, 9093, -1, 0).unwrap();
+    produce(&cluster, 9092, -1, 1).unwrap_err();
+    assert_eq!(reasons(&cluster), []);
+}
+
+#[test]
 fn a_forgotten_producer_can_double_records_and_leave_gaps() {
     let cluster = three_brokers();
     for sequence in [0, 1, 1] {
