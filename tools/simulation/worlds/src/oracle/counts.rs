@@ -171,6 +171,10 @@ impl<'w> Counts<'w> {
             Some(Doubt::OutOfSequence) if evidence.has_invalid_id && evidence.has_doubt => true,
             // The same section: a replaced leader seems to have lost records.
             Some(Doubt::LogGap | Doubt::OutOfSequence) => self.world.has(Feature::ReplacedLeaders),
+            // It can also still have the topic from before that was recreated.
+            Some(Doubt::TargetChanged) => {
+                self.world.has(Feature::ReplacedLeaders) && self.world.has(Feature::TopicRecreated)
+            }
             _ => false,
         };
         let is_excused = self.excused_at.is_some()

@@ -34,8 +34,9 @@ pub struct Modem<'w> {
     busy: (Duration, usize),
     /// The number of times that the device has waited for bytes after a write.
     pub round_trips: u64,
-    /// The time for which the sensor has asked to sleep.
+    /// The time for which the sensor has asked to sleep, other than to back off from the address that it has just failed to reach.
     pub slept: Duration,
+    has_missed: bool,
     has_written: bool,
     pub witness: Witness,
     /// `None` while the time of day is right.
@@ -82,6 +83,7 @@ impl<'w> Modem<'w> {
             busy,
             round_trips,
             slept: Duration::ZERO,
+            has_missed: false,
             has_written,
             witness: Witness::default(),
             wrong_clock: world.sensor.as_ref().and_then(|setup| setup.wrong_clock),
@@ -166,7 +168,9 @@ impl kafka_sensor::Modem for Modem<'_> {
         self.begin_operation();
         trace!("net", "sleep for {millis} ms");
         let time = Duration::from_millis(millis.into());
-        self.slept += time;
+        if !self.has_missed {
+            self.slept += time;
+        }
         self.pass(time);
     }
 
@@ -180,6 +184,7 @@ impl kafka_sensor::Modem for Modem<'_> {
         self.witness.connect();
         let address = address(host, port);
         let socket = self.network.open(&address);
+        self.has_missed = socket.is_err();
         let is_silent = socket.is_err() && self.world.has(Feature::Blackhole);
         if is_silent || self.timeout < self.world.link.round_trip {
             self.pass(self.timeout);

@@ -72,9 +72,11 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             && !world.features.any(&[Token, Scram, LongSecret, LongTopicNames]);
         for (has_reading, expected) in [(true, leaders), (false, 1)] {
             let mut cost = self.count_idle_wake(has_reading)?;
-            // One connection in 32 asks another broker whether the leader has been replaced.
+            // One connection in 32 asks another broker whether the leader has been replaced. If that cuts the wake short, the
+            // commands get the next turn, which a wake without a reading uses up.
             for _ in 0..3 {
                 if cost.1 > expected {
+                    self.count_idle_wake(false)?;
                     cost = cost.min(self.count_idle_wake(has_reading)?);
                 }
             }
