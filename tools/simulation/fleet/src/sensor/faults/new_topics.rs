@@ -4,6 +4,7 @@ use super::asleep;
 use crate::admin::warm_up;
 use crate::cluster::Cluster;
 use crate::sensor::{Program, Wake};
+use kafka_sensor::{Cause, ErrorCode};
 use std::thread;
 use std::time::Duration;
 
@@ -37,7 +38,7 @@ pub(crate) fn run(cluster: &Cluster) {
     assert_eq!(ids, Vec::from_iter(0..wakes.len()));
 }
 
-/// Delivers the id of the device as its reading. Every second device also asks for commands.
+/// Delivers the id of the device as its reading. Every second device also asks for commands, and must not create their topic.
 fn first_wake(cluster: &Cluster, id: usize) -> Wake {
     let (readings, commands) = (readings_topic(id), format!("new-commands-{id}"));
     let program = Program {
@@ -45,7 +46,14 @@ fn first_wake(cluster: &Cluster, id: usize) -> Wake {
         timeout: Duration::from_secs(60),
         ..Program::new(cluster.address(), &readings, id)
     };
-    program.deliver(&id.to_string())
+    let wake = program.wake(Some(&id.to_string()), None);
+    let missing = Cause::Broker(ErrorCode::UnknownTopicOrPartition);
+    assert_eq!(
+        wake.flushed,
+        Some(program.commands.map_or(Ok(()), |_| Err(missing))),
+        "{id}: {wake:?}"
+    );
+    wake
 }
 
 fn readings_topic(id: usize) -> String {
