@@ -1,6 +1,6 @@
 //! Decompresses a batch of commands in the sensor's request buffer, which is idle while a response arrives.
 //!
-//! The compressed bytes are gathered at the start of that buffer, and decompressed behind them once the checksum has matched. So a
+//! The compressed bytes are gathered at the start of that buffer, and decompressed after them once the checksum has matched. So a
 //! codec takes no RAM between two batches.
 #![cfg_attr(not(feature = "snappy"), allow(unused, reason = "all codecs can be off"))]
 

@@ -15,8 +15,8 @@ use crate::context::Context;
 use kafka_codec::record::RecordStart;
 
 impl Collector<'_> {
-    /// Copies the next chunk of a topic's long record to `out`, and returns its size. Returns 0 once the record has ended, for
-    /// better or worse, and `None` until more has arrived.
+    /// Copies the next chunk of a topic's long record to `out`, and returns its size. Returns 0 once the record has ended or has
+    /// been given up, and `None` until more has arrived.
     pub(in crate::consumer) fn read_chunk(
         &mut self,
         assignment: &mut Assignment<'_>,

@@ -68,7 +68,7 @@ impl Sender<'_> {
                 self.identity.renounce()
             }
             _ if is_about_sequence(error) => {}
-            // A leader that was replaced waits for its followers in vain, and would name itself again, for any topic.
+            // The leader may have been replaced without knowing it. Its metadata is then outdated, so another broker is asked.
             ErrorCode::RequestTimedOut => {
                 cx.topics.invalidate_all(cx.brokers.other_than(partition.leader()))
             }
