@@ -1,6 +1,7 @@
 //! Commits and groups on a host.
 
 use crate::broker::{Broker, PATIENCE, wait_until};
+use kafka_codec::ApiKey;
 use kafka_edge::host::{Client, Consumer};
 use kafka_edge::{Cause, Event, FileStore, Options, Record, Selection, Start};
 use kafka_sim::{Release, Settings};
@@ -96,7 +97,9 @@ fn a_commit_fails_for_a_partition_that_was_lost_and_its_record_comes_again() {
     let kafka = Client::builder(options.max_poll_interval(Duration::from_secs(2))).start();
     let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
     assert_eq!(poll(&mut jobs), 0);
-    wait_until(|| jobs.partitions().count() == 0 && kafka.problems().count() > 0);
+    // Until the member leaves, it still owns its revoked partition, and can commit.
+    wait_until(|| broker.cluster(|cluster| cluster.requests(ApiKey::LEAVE_GROUP)) > 0);
+    assert!(jobs.partitions().count() == 0 && kafka.problems().count() > 0);
     assert_eq!([0, 1].map(|_| jobs.commit_timeout(PATIENCE)), [Err(Cause::PartitionLost); 2]);
     assert!(matches!(jobs.poll_timeout(PATIENCE), Some(Event::Lost)));
     assert_eq!((committed(&broker), poll(&mut jobs)), (Some(0), 0));
