@@ -2,23 +2,9 @@
 //!
 //! The search links the schemas of all messages, which is why it needs `std` in addition to `names`.
 
-use super::kip_179::{alter_topics, replica_status};
 use crate::error::{Error, ErrorKind};
-use crate::message::Message;
 use crate::schema::{FieldId, StructSchema};
 use core::fmt;
-
-macro_rules! table { ($($key:literal, $role:ident, $body:path;)*) => {
-    /// The bodies of all messages, except for metadata records.
-    static BODIES: &[&StructSchema] = &[
-        $(<$body as Message<'static>>::SCHEMA.body,)*
-        alter_topics::AlterTopicsRequest::SCHEMA.body,
-        alter_topics::AlterTopicsResponse::SCHEMA.body,
-        replica_status::ReplicaStatusRequest::SCHEMA.body,
-        replica_status::ReplicaStatusResponse::SCHEMA.body,
-    ];
-} }
-crate::for_each_message!(table);
 
 /// Returns the name of the field whose [`FieldId`] firmware has logged as `id`, in the form `Structure.field`.
 ///
@@ -42,7 +28,18 @@ pub fn field_name(id: u32) -> Option<impl fmt::Display> {
 
 /// Returns the bodies of all messages.
 fn bodies() -> impl Iterator<Item = &'static StructSchema> {
-    let bodies = BODIES.iter().copied();
+    let bodies = super::BODIES.iter().copied().flatten().copied();
+    #[cfg(feature = "all-apis")]
+    let bodies = {
+        use super::kip_179::{alter_topics, replica_status};
+        use crate::message::Message as _;
+        bodies.chain([
+            alter_topics::AlterTopicsRequest::SCHEMA.body,
+            alter_topics::AlterTopicsResponse::SCHEMA.body,
+            replica_status::ReplicaStatusRequest::SCHEMA.body,
+            replica_status::ReplicaStatusResponse::SCHEMA.body,
+        ])
+    };
     #[cfg(feature = "cluster-metadata")]
     let bodies =
         bodies.chain(super::cluster_metadata::RECORD_TYPES.iter().map(|(_, record)| record.body));

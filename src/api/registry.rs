@@ -7,7 +7,7 @@ macro_rules! table { ($($key:literal, $role:ident, $body:path;)*) => {
     /// Every message: requests and responses by API key, then headers, then data messages.
     pub static MESSAGES: &[MessageSchema] = &[$(<$body as Message<'static>>::SCHEMA),*];
 } }
-crate::for_each_message!(table);
+for_each_message!(table);
 
 /// Returns the request or response with this API key, or `None` if there is none.
 pub fn find(api_key: ApiKey, role: Role) -> Option<&'static MessageSchema> {

@@ -1,18 +1,21 @@
 //! The fields that contain secrets, which the inspector, `Debug` and `defmt` mask.
 
-use super::alter_configs::AlterableConfig;
-use super::alter_user_scram_credentials::ScramCredentialUpsertion;
 #[cfg(feature = "cluster-metadata")]
 use super::cluster_metadata::{ConfigRecord, UserScramCredentialRecord};
-use super::create_delegation_token::CreateDelegationTokenResponse;
-use super::create_topics::{CreatableTopicConfig, CreatableTopicConfigs};
-use super::describe_configs::{DescribeConfigsResourceResult, DescribeConfigsSynonym};
-use super::describe_delegation_token::DescribedDelegationToken;
-use super::envelope::{EnvelopeRequest, EnvelopeResponse};
-use super::expire_delegation_token::ExpireDelegationTokenRequest;
-use super::incremental_alter_configs::AlterableConfig as AlteredConfig;
-use super::renew_delegation_token::RenewDelegationTokenRequest;
 use super::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
+#[cfg(feature = "all-apis")]
+use super::{
+    alter_configs::AlterableConfig,
+    alter_user_scram_credentials::ScramCredentialUpsertion,
+    create_delegation_token::CreateDelegationTokenResponse,
+    create_topics::{CreatableTopicConfig, CreatableTopicConfigs},
+    describe_configs::{DescribeConfigsResourceResult, DescribeConfigsSynonym},
+    describe_delegation_token::DescribedDelegationToken,
+    envelope::{EnvelopeRequest, EnvelopeResponse},
+    expire_delegation_token::ExpireDelegationTokenRequest,
+    incremental_alter_configs::AlterableConfig as AlteredConfig,
+    renew_delegation_token::RenewDelegationTokenRequest,
+};
 use crate::schema::{Field, FieldId};
 
 /// Finds the secrets among the fields of a message or structure.
@@ -44,6 +47,7 @@ impl SecretFinder {
     /// Returns `true` if `field` is the value of a configuration that contains a password.
     #[inline(always)]
     fn find_password(&mut self, field: FieldId, bytes: &[u8], is_whole: bool) -> bool {
+        #[cfg(feature = "all-apis")]
         match Field::new(field) {
             AlterableConfig::name
             | AlteredConfig::name
@@ -77,9 +81,8 @@ fn is_secret(field: FieldId) -> bool {
     {
         return true;
     }
-    field == SaslAuthenticateRequest::auth_bytes.id()
-        || field == SaslAuthenticateResponse::auth_bytes.id()
-        || field == ScramCredentialUpsertion::salt.id()
+    #[cfg(feature = "all-apis")]
+    if field == ScramCredentialUpsertion::salt.id()
         || field == ScramCredentialUpsertion::salted_password.id()
         || field == CreateDelegationTokenResponse::hmac.id()
         || field == DescribedDelegationToken::hmac.id()
@@ -87,6 +90,11 @@ fn is_secret(field: FieldId) -> bool {
         || field == RenewDelegationTokenRequest::hmac.id()
         || field == EnvelopeRequest::request_data.id()
         || field == EnvelopeResponse::response_data.id()
+    {
+        return true;
+    }
+    field == SaslAuthenticateRequest::auth_bytes.id()
+        || field == SaslAuthenticateResponse::auth_bytes.id()
 }
 
 /// Returns `true` if the configuration with this name contains a password. A name that has not arrived as a whole is

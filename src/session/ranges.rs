@@ -1,5 +1,6 @@
 //! The versions of each API that a broker supports.
 
+use crate::api::API_COUNT;
 use crate::api::api_versions::ApiVersionsResponse;
 use crate::schema::{ApiKey, Versions};
 use core::fmt;
@@ -9,7 +10,7 @@ use core::fmt;
 /// A connection's `session().versions_of` also knows APIs that Kafka does not have.
 #[derive(Clone)]
 pub struct ApiVersions {
-    ranges: [Range; APIS],
+    ranges: [Range; API_COUNT],
     /// `true` if the broker has listed all APIs that it supports.
     pub(crate) is_complete: bool,
 }
@@ -37,17 +38,9 @@ impl Range {
     }
 }
 
-/// The number of API keys, which count from 0 without gaps.
-const APIS: usize = {
-    macro_rules! count { ($($key:literal, $role:ident, $body:path;)*) => {
-        0 $(+ matches!(crate::schema::Role::$role, crate::schema::Role::Request) as usize)*
-    } }
-    crate::for_each_message!(count)
-};
-
 impl ApiVersions {
     /// A table in which no versions are known.
-    pub const NONE: Self = Self { ranges: [Range::NONE; APIS], is_complete: false };
+    pub const NONE: Self = Self { ranges: [Range::NONE; API_COUNT], is_complete: false };
 
     /// Returns the versions of an API, or [`Versions::NONE`] if the broker does not have the API or its
     /// versions are not known yet.
@@ -81,7 +74,7 @@ impl ApiVersions {
     /// Returns `true` if the table has a place for this API.
     #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
     pub(crate) fn holds(api_key: ApiKey) -> bool {
-        usize::try_from(api_key.0).is_ok_and(|key| key < APIS)
+        usize::try_from(api_key.0).is_ok_and(|key| key < API_COUNT)
     }
 
     fn place(&mut self, api_key: ApiKey) -> Option<&mut Range> {
@@ -131,7 +124,7 @@ mod tests {
     #[test]
     fn ranges_of_any_numbers_are_kept_within_a_byte() {
         let mut ranges = ApiVersions::NONE;
-        assert_eq!(APIS, 95);
+        assert_eq!(API_COUNT, 95);
         for (first, last, expected) in [
             (0, 3, (0, 3)),
             (2, 2, (2, 2)),

@@ -3,13 +3,15 @@
 //! Kafka marks both fields as ignorable, so that a request with both can be encoded in any version. A request with only
 //! one of them can be encoded in any version too, but in some it no longer says which topic it means.
 
-use crate::api::alter_partition::request::TopicData;
-use crate::api::delete_topics::DeleteTopicsRequest;
 use crate::api::fetch::{FetchTopic, ForgottenTopic};
 use crate::api::offset_commit::OffsetCommitRequestTopic;
 use crate::api::offset_fetch::OffsetFetchRequestTopics;
 use crate::api::produce::TopicProduceData;
-use crate::api::txn_offset_commit::TxnOffsetCommitRequestTopic;
+#[cfg(feature = "all-apis")]
+use crate::api::{
+    alter_partition::request::TopicData, delete_topics::DeleteTopicsRequest,
+    txn_offset_commit::TxnOffsetCommitRequestTopic,
+};
 use crate::error::Result;
 use crate::message::Uuid;
 use crate::schema::{ApiKey, FieldId, MessageSchema};
@@ -36,10 +38,11 @@ impl Topics {
         let mut topic = FieldId::NONE.structure();
         while let Some(event) = decoder.next(&mut body)? {
             let field = event.field();
+            let is_topic = || FIELDS.as_flattened().contains(&field);
             let is_empty = match event.kind {
-                EventKind::Array(_, count) if FIELDS.contains(&field) => count == 0,
-                EventKind::Str(_, name) if FIELDS.contains(&field) => name.bytes.is_empty(),
-                EventKind::Uuid(_, id) if FIELDS.contains(&field) => id == Uuid::ZERO,
+                EventKind::Array(_, count) if is_topic() => count == 0,
+                EventKind::Str(_, name) if is_topic() => name.bytes.is_empty(),
+                EventKind::Uuid(_, id) if is_topic() => id == Uuid::ZERO,
                 EventKind::Array(..) if field.structure() == topic => {
                     decoder.skip();
                     continue;
@@ -66,23 +69,18 @@ pub(crate) const fn first_with_ids(api_key: ApiKey) -> Option<i16> {
 }
 
 /// Each name, and the field that has replaced it. In DeleteTopics, these are arrays.
-const FIELDS: [FieldId; 16] = [
-    TopicProduceData::name.id(),
-    TopicProduceData::topic_id.id(),
-    FetchTopic::topic.id(),
-    FetchTopic::topic_id.id(),
-    ForgottenTopic::topic.id(),
-    ForgottenTopic::topic_id.id(),
-    OffsetCommitRequestTopic::name.id(),
-    OffsetCommitRequestTopic::topic_id.id(),
-    OffsetFetchRequestTopics::name.id(),
-    OffsetFetchRequestTopics::topic_id.id(),
-    TxnOffsetCommitRequestTopic::name.id(),
-    TxnOffsetCommitRequestTopic::topic_id.id(),
-    TopicData::topic_name.id(),
-    TopicData::topic_id.id(),
-    DeleteTopicsRequest::topic_names.id(),
-    DeleteTopicsRequest::topics.id(),
+const FIELDS: &[[FieldId; 2]] = &[
+    [TopicProduceData::name.id(), TopicProduceData::topic_id.id()],
+    [FetchTopic::topic.id(), FetchTopic::topic_id.id()],
+    [ForgottenTopic::topic.id(), ForgottenTopic::topic_id.id()],
+    [OffsetCommitRequestTopic::name.id(), OffsetCommitRequestTopic::topic_id.id()],
+    [OffsetFetchRequestTopics::name.id(), OffsetFetchRequestTopics::topic_id.id()],
+    #[cfg(feature = "all-apis")]
+    [TxnOffsetCommitRequestTopic::name.id(), TxnOffsetCommitRequestTopic::topic_id.id()],
+    #[cfg(feature = "all-apis")]
+    [TopicData::topic_name.id(), TopicData::topic_id.id()],
+    #[cfg(feature = "all-apis")]
+    [DeleteTopicsRequest::topic_names.id(), DeleteTopicsRequest::topics.id()],
 ];
 
 #[cfg(all(test, feature = "registry"))]
@@ -117,12 +115,12 @@ mod tests {
             let mut found = Vec::new();
             find(request.body, &mut found);
             for (name, id, first) in found {
-                assert!(FIELDS.contains(&name) && FIELDS.contains(&id), "{request:?}");
+                assert!(FIELDS.contains(&[name, id]), "{request:?}");
                 assert_eq!(first_with_ids(request.api_key), Some(first), "{request:?}");
-                count += 2;
+                count += 1;
             }
         }
         // The search cannot find the two arrays of DeleteTopics.
-        assert_eq!(count + 2, FIELDS.len());
+        assert_eq!(count + 1, FIELDS.len());
     }
 }

@@ -61,7 +61,8 @@ part_style() {
     for manifest in $(git grep -l '^version = "' -- '*/Cargo.toml'); do
         cargo fmt --manifest-path "$manifest" -- --check
     done
-    rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
+    # Cargo does not find these files. A macro declares the modules of the messages.
+    rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs src/api/*.rs src/api/data/*.rs
     git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
     ruff check -q --no-cache firmware/qemu tools/conformance/clients/{gateway,server}
     ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,clients/commands,clients/gateway/trials} tools/released firmware/gateway/tests
@@ -78,7 +79,7 @@ part_style() {
     actionlint
     cargo clippy --locked --workspace --all-targets --all-features -- "${lints[@]}"
     # These have `test = false`, so --all-targets leaves them out.
-    cargo clippy --locked --workspace --all-features --test={broker,slow_cluster} -- "${lints[@]}"
+    cargo clippy --locked --workspace --all-features --test={broker,slow_cluster,without_all_apis} -- "${lints[@]}"
 }
 
 # The licences of the dependencies, and the manifests and included files of the packages.
@@ -137,12 +138,17 @@ part_oldest() {
     cargo "+$version" check -p kafka-sensor --features "$(cd sensor && features embassy-net | xargs)"
 }
 
-# Each feature compiles by itself without warnings, each example builds with only its own features, and the tests pass without any.
+# Each feature compiles by itself without warnings, each example builds with only its own features, and the tests pass with few.
 part_features() {
     local feature
     for feature in "" $(features); do
         echo "feature: ${feature:-none}"
-        RUSTFLAGS="-D warnings" cargo check -q -p kafka-codec --lib --features "$feature"
+        RUSTFLAGS="-D warnings" cargo check -q -p kafka-codec --lib --no-default-features --features "$feature"
+    done
+    # Only `all-apis` reports unused code, and errors name their fields only with both `names` and `std`.
+    for feature in all-apis,embedded-io all-apis,embedded-io-async names,std; do
+        echo "features: $feature"
+        RUSTFLAGS="-D warnings" cargo check -q -p kafka-codec --lib --no-default-features --features "$feature"
     done
     tools/scripts/without-features
 }
@@ -458,7 +464,14 @@ part_fleet-memory() {
 # limits for times. Clippy runs here and not in `style`, since the peers take minutes to build.
 part_peers() {
     cargo clippy -q --locked --ignore-rust-version --manifest-path tools/benchmarks/peers/Cargo.toml -- -D warnings
+    cargo clippy -q --locked --manifest-path tools/benchmarks/peers/kafrust/Cargo.toml -- -D warnings
     cargo peers --markdown
+    cargo peers-kafrust --markdown
+}
+
+# Prints the CPU time of a clean build of the tutorial's codec, beside that of smoltcp. It has no limits for times.
+part_build-time() {
+    tools/benchmarks/build-time
 }
 
 # Compares the client with librdkafka on a real broker, and fails if a figure is above its limit.
