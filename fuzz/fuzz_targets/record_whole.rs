@@ -23,30 +23,23 @@ fuzz_target!(|input: &[u8]| {
     let [room, flags, first, rest @ ..] = input else { return };
     let Some((sizes, log)) = take(rest) else { return };
     if flags & 8 != 0 {
-        return consume(&History::new(log), (*room).into(), flags & 4 != 0, (*first).into(), sizes);
+        return consume(&History::new(log), (*room).into(), (*first).into(), sizes);
     }
     let body = response(log, flags & 1 != 0, flags & 2 != 0);
-    let read = |sizes, at_least_once| {
-        stream(&body, usize::from(*room), (*first).into(), flags & 4 != 0, at_least_once, sizes)
-    };
-    let outcome = read(sizes, false);
+    let read = |sizes| stream(&body, usize::from(*room), (*first).into(), flags & 4 != 0, sizes);
     // No record fits into a chunk of one byte.
-    assert_eq!(outcome, read(&[1], false));
-    assert_eq!(outcome, read(sizes, true), "at least once, although no handler has failed");
+    assert_eq!(read(sizes), read(&[1]));
 });
 
 /// Reads a whole log with a program that fails once at each offset that is a multiple of `period`.
-fn consume(history: &History, slots: usize, at_least_once: bool, period: i64, sizes: &[u8]) {
+fn consume(history: &History, slots: usize, period: i64, sizes: &[u8]) {
     let fails_at = |offset: i64| offset.checked_rem(period) == Some(0);
-    let copies = |offset| if at_least_once && fails_at(offset) { 2 } else { 1 };
+    let copies = |offset| if fails_at(offset) { 2 } else { 1 };
     let mut expected = history.committed.iter().flat_map(|at| repeat_n(*at, copies(*at)));
     let mut last = None;
     history.consume(slots, |reader, table, body| {
         let mut buffer = [0xa5; 32];
         let mut records = reader.stream(&mut buffer).with_transactions(table);
-        if at_least_once {
-            records = records.at_least_once();
-        }
         walk(body, sizes, |event| {
             while let Some(record) = records.next(event)? {
                 let StreamedRecord::Whole(record) = record else { panic!("{record:?}") };
@@ -67,15 +60,11 @@ fn stream(
     room: usize,
     first: i64,
     skips: bool,
-    at_least_once: bool,
     sizes: &[u8],
 ) -> (Vec<Found>, Result<()>, i64) {
     let (mut reader, mut buffer, mut found) =
         (PartitionReader::new(first), vec![0xa5; room], vec![]);
     let mut records = reader.stream(&mut buffer);
-    if at_least_once {
-        records = records.at_least_once();
-    }
     let result = walk(body, sizes, |event| {
         while let Some(record) = records.next(event)? {
             found.push(match record {

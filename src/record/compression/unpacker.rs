@@ -31,7 +31,7 @@ use core::fmt;
 /// // The buffer is for one record, the window for decompressed bytes.
 /// let (mut buffer, mut window) = ([0; 512], [0; 32_768]);
 /// let mut unpacker = Unpacker::new(&mut window);
-/// let mut records = reader.stream(&mut buffer).with_unpacker(&mut unpacker).at_least_once();
+/// let mut records = reader.stream(&mut buffer).with_unpacker(&mut unpacker);
 /// let mut events = kafka.events(sent);
 /// while let Some(event) = events.next()? {
 ///     while let Some(record) = records.next(&event)? {

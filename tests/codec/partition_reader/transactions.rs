@@ -22,7 +22,7 @@ fn stream_with<const SLOTS: usize>(
     got: &mut Vec<i64>,
 ) -> Result<(), Error> {
     let (buffer, table) = (&mut [0; 64], &mut [TransactionSlot::EMPTY; SLOTS]);
-    let mut records = reader.stream(buffer).with_transactions(table).at_least_once();
+    let mut records = reader.stream(buffer).with_transactions(table);
     collect(&mut records, &response_of(&[*partition]), 500, got)
 }
 
@@ -236,7 +236,7 @@ fn a_table_that_is_lent_at_any_event_takes_over_the_known_transactions() {
 }
 
 #[test]
-fn at_least_once_repeats_only_the_record_whose_handler_has_failed() {
+fn stream_repeats_only_the_record_whose_handler_has_failed() {
     let failure = Error::from(kafka_codec::ErrorCode::KafkaStorageError);
     for seed in 0..30 {
         let random = &mut fastrand::Rng::with_seed(seed);
@@ -246,7 +246,7 @@ fn at_least_once_repeats_only_the_record_whose_handler_has_failed() {
             fetches.next().expect("the reader advances");
             let (bytes, aborted) = log.fetch(reader.next_offset(), 1_000);
             let buffer = &mut vec![0; random.usize(..30)];
-            let mut records = reader.stream(buffer).at_least_once();
+            let mut records = reader.stream(buffer);
             let result = walk(&response_of(&[partition(&bytes, &aborted)]), 20, |event| {
                 while let Some(record) = records.next(event)? {
                     let (StreamedRecord::Whole(Record { offset, .. })

@@ -99,9 +99,6 @@ fn stream(mut body: &[u8], seed: u64, mut size: impl FnMut() -> usize) -> Outcom
     let mut reader = PartitionReader::new(rng.i64(-9..10).max(0));
     let mut buffer = vec![0xa5; rng.usize(..500)];
     let mut stream = reader.stream(&mut buffer);
-    if rng.bool() {
-        stream = stream.at_least_once();
-    }
     let (mut records, mut error, limit) = (vec![], None, rng.usize(1..20));
     let mut decoder = Decoder::new(&FetchResponse::SCHEMA, 12, body.len()).unwrap();
     'response: while !body.is_empty() {
