@@ -14,15 +14,8 @@ pub(crate) fn record() -> Record<'static> {
 }
 
 pub(crate) fn produce() -> Result<i64> {
-    produce_after(|_| Ok(()))
-}
-
-pub(crate) fn produce_after(
-    login: impl FnOnce(&mut Connection<'_, Socket>) -> Result<()>,
-) -> Result<i64> {
     let (mut incoming, mut outgoing) = ([0; 512], [0; 512]);
     let mut kafka = Connection::new(Socket, "boiler-7", &mut incoming, &mut outgoing);
-    login(&mut kafka)?;
     kafka.produce(topic(), 0, [record()])
 }
 
