@@ -6,8 +6,7 @@
 //! that avoids copies, and from a slice otherwise. It encodes the values that it has decoded from
 //! the same bytes, into a buffer that is reused.
 //!
-//! nisshi-sans-io is left out, since it reads and writes only whole frames, and its dependencies take longer to build
-//! than all others.
+//! kafrust-protocol has its own program, in the folder `kafrust`.
 
 /// Implements the sum for types that only one peer has.
 macro_rules! visit_own { ($($t:ty: |$sum:ident, $value:ident| $add:expr;)*) => {
@@ -30,7 +29,9 @@ mod kafka_protocol;
 mod kafka_wire;
 mod krabka_borrowed;
 mod krabka_owned;
+mod nisshi;
 mod odradek;
+mod partitionline;
 
 use kafka_codec_benches::case::Case;
 use kafka_codec_benches::ours;
@@ -50,6 +51,8 @@ fn cases(batches: &[Sample]) -> Vec<Case> {
     kafka_wire::add(&mut cases);
     odradek::add(&mut cases, batches);
     kacrab::add(&mut cases, batches);
+    partitionline::add(&mut cases, batches);
+    nisshi::add(&mut cases, batches);
     crc::add(&mut cases);
     // This codec has its own cases for large batches anyway, since those have budgets.
     ours::codecs::add(&mut cases, USUAL_BATCH);
