@@ -3,6 +3,9 @@
 /// Returns the hash by which Java's producer chooses the partition of a key. It is not negative, and the partition is
 /// the hash modulo the number of partitions.
 ///
+/// By default, librdkafka and Sarama choose other partitions, so this hash does not find their records. librdkafka agrees with
+/// `partitioner=murmur2_random`, and Sarama needs a partitioner with murmur2.
+///
 /// ```
 /// assert_eq!(kafka_codec::record::hash_key(b"foobar"), -790_332_482 & i32::MAX);
 /// ```
