@@ -216,24 +216,28 @@ fn a_damaged_header_loses_only_its_batch() {
 }
 
 #[test]
-fn records_after_an_early_stop_are_not_lost() {
+fn a_record_comes_again_after_the_loop_over_its_event_is_left() {
     let log = [plain(&[0, 1, 2], 2), plain(&[3, 4], 6)].concat();
     let body = response_of(&[partition(&log, &[])]);
-    for size in SIZES {
+    for size in 1..=body.len() {
         let (mut reader, mut offsets) = (PartitionReader::new(0), vec![]);
-        while reader.next_offset() < 5 {
+        for _ in 0..6 {
             let mut buffer = [0xa5; 64];
             let mut records = reader.stream(&mut buffer);
             walk(&body, size, |event| {
-                // The event may have more records.
-                if let Some(StreamedRecord::Whole(record)) = records.next(event)? {
+                while let Some(StreamedRecord::Whole(record)) = records.next(event)? {
+                    let is_first_attempt = offsets.last() != Some(&record.offset);
                     offsets.push(record.offset);
+                    if is_first_attempt {
+                        break;
+                    }
                 }
                 Ok(())
             })
             .unwrap();
         }
-        assert_eq!(offsets, [0, 1, 2, 3, 4], "{size}");
+        assert_eq!(offsets, [0, 0, 1, 1, 2, 2, 3, 3, 4, 4], "{size}");
+        assert_eq!(reader.next_offset(), 7, "{size}");
     }
 }
 
