@@ -7,7 +7,7 @@ use kafka_codec::api::constants::IsolationLevel;
 use kafka_codec::api::{fetch::*, init_producer_id::*, list_offsets::*, metadata::*, produce::*};
 use kafka_codec::pinned::from_iter;
 use kafka_codec::record::{BatchOptions, Compression, ControlType, RecordBatch, encode_batch};
-use kafka_codec::{Records, compose, frame};
+use kafka_codec::{Records, Request as _, compose, frame};
 use std::collections::{HashMap, VecDeque};
 
 /// The epoch of each producer id.
@@ -130,7 +130,15 @@ impl Broker {
     }
 
     fn respond(&mut self, request: &[u8]) -> kafka_codec::Result<()> {
-        let request = frame::decode_request(request)?;
+        // `frame::decode_request` would need the feature `all-apis`.
+        let request = frame::decode_request_with(request, |api_key| match api_key {
+            ApiKey::FETCH => Some(FetchRequest::API),
+            ApiKey::METADATA => Some(MetadataRequest::API),
+            ApiKey::LIST_OFFSETS => Some(ListOffsetsRequest::API),
+            ApiKey::INIT_PRODUCER_ID => Some(InitProducerIdRequest::API),
+            ApiKey::PRODUCE => Some(ProduceRequest::API),
+            _ => None,
+        })?;
         let out = &mut vec![
             0;
             100_000
