@@ -143,11 +143,11 @@ part_features() {
     local feature
     for feature in "" $(features); do
         echo "feature: ${feature:-none}"
-        RUSTFLAGS="-D warnings" cargo check -q -p kafka-codec --lib --no-default-features --features "$feature"
+        RUSTFLAGS="-D warnings" cargo check -q -p kafka-codec --lib --features "$feature"
     done
-    # Only `all-apis` reports unused code, and errors name their fields only with both `names` and `std`.
-    for feature in all-apis,embedded-io all-apis,embedded-io-async names,std; do
-        echo "features: $feature"
+    # Without `all-apis`, unused code is allowed, so these checks cannot replace those above.
+    for feature in "" "$(features all-apis registry inspect cluster-metadata | xargs)"; do
+        echo "without all-apis: ${feature:-none}"
         RUSTFLAGS="-D warnings" cargo check -q -p kafka-codec --lib --no-default-features --features "$feature"
     done
     tools/scripts/without-features
