@@ -64,8 +64,11 @@ fn wrap_rings(cluster: &Cluster, chip: &mut impl Chip) {
     for numbers in std::iter::once(0..1).chain(wakes.map(|first| first..first + READINGS_PER_WAKE))
     {
         let mut sensor = chip.boot(&CONFIG);
+        // The broker refuses the first reading, which releases since 0.2.0 report as an error.
+        let is_refused = numbers.contains(&0);
         story::send(&mut sensor, numbers);
-        sensor.flush(&mut Link::new(cluster), TIMEOUT).unwrap();
+        let result = sensor.flush(&mut Link::new(cluster), TIMEOUT);
+        assert!(is_refused || result.is_ok(), "{result:?}");
     }
     let first = story::value(0);
     let has_first = chip.bytes().windows(first.len()).any(|bytes| bytes == first);
