@@ -85,6 +85,11 @@ part_style() {
 # The licences of the dependencies, and the manifests and included files of the packages.
 part_package() {
     cargo deny --workspace check licenses bans sources
+    # A kernel under version 2 of the GPL cannot link a crate that has only the Apache licence.
+    local linked
+    linked=$(cargo tree --locked -p kafka-codec --edges normal --prefix none --format '{p} [{l}]')
+    ! grep -vE '\[([^ ]+ OR )*MIT( OR [^ ]+)*\]' <<<"$linked" ||
+        { echo "The codec always links these crates, which do not offer the MIT licence."; return 1; }
     tools/scripts/packages includes "${packages[@]}"
 }
 
