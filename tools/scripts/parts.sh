@@ -244,11 +244,20 @@ part_bare-metal() {
         -p kafka-codec-cli --lib
     echo "thumbv6m-none-eabi without features"
     cargo "+$nightly" build -q -Zbuild-std=core --target thumbv6m-none-eabi -p kafka-codec
+    echo "small operating systems get the small variant, and kernels the fast one"
+    [ "$(variant riscv32imc-esp-espidf) $(variant thumbv7em-nuttx-eabihf) $(variant x86_64-unknown-none)" = "small small fast" ]
     echo "msp430-none-elf, which has 16 bits, is refused"
     local errors
     errors=$(! cargo "+$nightly" check -q -Zbuild-std=core --target msp430-none-elf -p kafka-codec 2>&1)
     grep -m1 '^error' <<<"$errors" | grep -qF '32 bits' || { echo "$errors"; return 1; }
 }
+
+# Prints the variant of the codec that a target gets. Listing the files of one module needs no standard library for the target.
+variant() ( # TARGET
+    cd src || return
+    echo '#![feature(no_core)] #![no_core] mod tuning;' |
+        rustc "+$nightly" - --edition 2024 --crate-type lib --target "$1" --emit dep-info=- | sed -nE 's|^tuning/(\w+)\.rs:$|\1|p'
+)
 
 # Flash, RAM and stack on a Cortex-M4 and a Cortex-M0 stay within their ceilings, and no image links a panic.
 part_size() {
