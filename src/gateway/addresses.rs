@@ -108,6 +108,7 @@ impl Addresses {
     /// and if there is no broker, since a group has no coordinator yet.
     ///
     /// Call this for each event of the response, in order.
+    #[inline]
     pub fn find(&mut self, event: &Event<'_, '_>) -> Option<(i32, AddressPart)> {
         let field = match event.kind {
             EventKind::I32(field, _) => field.id(),

@@ -150,6 +150,7 @@ impl Editor {
 
     /// Checks the program's `value` for an event, and returns the gateway's own change. `open` ends with the bytes of the
     /// event.
+    #[inline]
     pub(super) fn decide(
         &mut self,
         event: &Event<'_, '_>,
@@ -230,6 +231,7 @@ impl Editor {
     }
 
     /// Writes the program's value to the open bytes of the pipe, and then the gateway's change, which overrules it.
+    #[inline]
     pub(super) fn apply(
         &mut self,
         value: Option<Value<'_>>,

@@ -68,6 +68,7 @@ impl Outgoing {
     }
 
     /// Replaces the open bytes of the pipe with these parts.
+    #[inline]
     pub(super) fn replace(
         &mut self,
         pipe: &mut Pipe<'_>,
@@ -136,6 +137,7 @@ impl Outgoing {
         Ok(())
     }
 
+    #[inline]
     fn resize<'p>(
         &mut self,
         pipe: &'p mut Pipe<'_>,

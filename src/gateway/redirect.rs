@@ -63,6 +63,7 @@ impl Redirect {
     }
 
     /// Returns the change for an event of a response. `open` ends with the bytes of the event.
+    #[inline]
     pub(super) fn decide(
         &mut self,
         event: &Event<'_, '_>,

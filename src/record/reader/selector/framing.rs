@@ -34,6 +34,7 @@ enum Unpacked {
 
 impl<F: Form> Selector<'_, F> {
     /// Reads the rest of a chunk of the `records` field. Returns `true` if the form pauses.
+    #[inline]
     pub(super) fn resume(&mut self, chunk: Chunk<'_>) -> Result<bool> {
         if chunk.is_first && self.left.is_none() {
             (self.size, self.left) = (chunk.total(), Some(chunk.total()));
@@ -163,6 +164,7 @@ impl<F: Form> Selector<'_, F> {
     }
 
     /// Decodes the next event of a batch, from no more bytes than the form has room for.
+    #[inline]
     fn decode<'i>(&mut self, input: &mut &'i [u8]) -> Result<Option<RecordEvent<'i>>> {
         let Some(mut rest) = input.get(..self.form.room()) else {
             return self.decoder.next(input);
