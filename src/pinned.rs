@@ -50,9 +50,9 @@ mod source;
 mod tagged;
 
 pub use crate::wire::WithGaps;
-pub use compose::Composed;
 #[doc(hidden)]
 pub use compose::Override;
+pub use compose::{Changed, Composed};
 pub use gap::{Gap, gap};
 #[doc(hidden)]
 pub use source::SourceOf;
@@ -170,9 +170,6 @@ impl<M: Message<'static>, const FIRST: u8, const LAST: u8> Pinned<M, FIRST, LAST
 
     /// Decodes a message, as [`Message::decode`] does. Read its arrays with [`iter`](Self::iter).
     ///
-    /// An array of structures in the decoded message can be encoded again only in the versions from `FIRST` to `LAST`.
-    /// In any other version, encoding fails with [`ErrorKind::UnsupportedVersion`].
-    ///
     /// # Errors
     /// The errors of [`Message::decode`].
     #[inline]
@@ -217,7 +214,6 @@ impl<M: Message<'static>, const FIRST: u8, const LAST: u8> Pinned<M, FIRST, LAST
 }
 
 impl<M: Message<'static>, const FIRST: u8, const LAST: u8> VersionSet for Pinned<M, FIRST, LAST> {
-    const IS_PINNED: bool = true;
     const VERSIONS: Versions = Versions { first: FIRST, last: LAST };
     const FLEXIBLE: Option<bool> = {
         let first = M::SCHEMA.is_flexible(FIRST as i16);

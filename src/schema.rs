@@ -26,7 +26,7 @@ pub use default::DefaultValue;
 pub use field::FieldSchema;
 #[doc(hidden)]
 pub use field::Row;
-pub(crate) use field::find_runs;
+pub(crate) use field::{MAX_RUN, find_runs};
 pub use ids::{Field, FieldId, Nested, StructId};
 pub use kind::{Kind, Type};
 pub use message::{ApiSchema, MessageSchema, Role};

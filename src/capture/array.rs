@@ -2,11 +2,13 @@
 
 use super::cursor::Part;
 use super::keep::check_whole;
+use super::payload::{Payload, Refusal, take_payload};
 use super::{CaptureField, Cursor};
 use crate::error::Result;
-use crate::message::{Array, FieldType, Records};
+use crate::message::{Array, FieldType, Records, pass_elements};
 use crate::schema::FieldId;
-use crate::stream::{Encoder, EventKind, Value};
+use crate::stream::{Chunk, Encoder, EventKind, Value};
+use crate::wire::{Context, Extent, ForCapture, split_length};
 use core::ops::DerefMut;
 use heapless::{LenType, Vec, VecView};
 
@@ -33,6 +35,12 @@ where
             return cursor.overflow(N, count);
         }
         take_elements(self.as_mut_view(), cursor, level)
+    }
+
+    #[inline(always)]
+    fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
+        let (count, rest) = split_length(bytes, Extent::array(0), cx)?;
+        take_whole_elements(self.as_mut_view(), (count <= N).then_some(count)?, rest, cx)
     }
 
     fn is_absent(&self, _: Array<'static, F>) -> bool {
@@ -90,6 +98,14 @@ impl<F: FieldType<'static>, T: CaptureField<F>, const N: usize> CaptureField<Arr
         take_elements(self.kept.as_mut_view(), cursor, level)
     }
 
+    #[inline(always)]
+    fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
+        let (count, rest) = split_length(bytes, Extent::array(0), cx)?;
+        self.total = count as u32;
+        let rest = take_whole_elements(self.kept.as_mut_view(), count.min(N), rest, cx)?;
+        pass_elements::<ForCapture, F>(rest, count.saturating_sub(N), cx)
+    }
+
     fn is_absent(&self, _: Array<'static, F>) -> bool {
         self.total == 0
     }
@@ -111,9 +127,7 @@ macro_rules! first_bytes { ($($t:ty: $variant:ident;)*) => { $(
             self.total = 0;
         }
 
-        fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
-            take_first_bytes(self.kept.as_mut_view(), &mut self.total, cursor)
-        }
+        take_payload!($t, |self| &mut FirstBytes { kept: self.kept.as_mut_view(), total: &mut self.total });
 
         fn is_absent(&self, _: $t) -> bool {
             self.total == 0
@@ -130,17 +144,24 @@ first_bytes! {
     Records<'static>: Records;
 }
 
-fn take_first_bytes(kept: &mut VecView<u8>, total: &mut u32, cursor: &mut Cursor<'_, '_>) -> bool {
-    let Some(chunk) = cursor.chunk() else { return true };
-    if chunk.is_first {
-        kept.clear();
-        *total = chunk.total();
+/// A [`TruncatedVec`] of bytes, with any capacity.
+struct FirstBytes<'k> {
+    kept: &'k mut VecView<u8>,
+    total: &'k mut u32,
+}
+
+impl Payload for FirstBytes<'_> {
+    fn keep(&mut self, chunk: Chunk<'_>, _: [u8; 4]) -> core::result::Result<(), Refusal> {
+        if chunk.is_first {
+            self.kept.clear();
+            *self.total = chunk.total();
+        }
+        let room = self.kept.capacity() - self.kept.len();
+        let fits = chunk.bytes.get(..room).unwrap_or(chunk.bytes);
+        // Never fails, since `fits` has at most `room` bytes.
+        _ = self.kept.extend_from_slice(fits);
+        Ok(())
     }
-    let room = kept.capacity() - kept.len();
-    let fits = chunk.bytes.get(..room).unwrap_or(chunk.bytes);
-    // Never fails, since `fits` has at most `room` bytes.
-    _ = kept.extend_from_slice(fits);
-    chunk.is_last()
 }
 
 /// Returns the number of elements if the event is the start of this array, not of an array inside
@@ -176,9 +197,36 @@ pub(super) fn take_elements<F: FieldType<'static>, T: CaptureField<F>>(
             Part::End => return true,
             Part::Stop => return false,
         }
-        let is_full = kept.fill(cursor);
-        cursor.next_part(is_full);
+        // An element that is whole in the chunk needs no events.
+        while !kept.is_full()
+            && let Some((bytes, cx)) = cursor.next_element()
+        {
+            kept.add(T::absent(F::DEFAULT));
+            let Some(rest) = kept.last_mut().and_then(|element| element.take_whole(bytes, cx))
+            else {
+                kept.remove_last();
+                break;
+            };
+            cursor.end_element(bytes.len() - rest.len());
+        }
+        cursor.next_part(kept.is_full());
     }
+}
+
+/// Captures `count` elements from the start of `bytes`, and returns the bytes after them. `kept` has room for them.
+#[inline(always)]
+pub(super) fn take_whole_elements<'i, F: FieldType<'static>, T: CaptureField<F>>(
+    kept: &mut (impl Elements<F, T> + ?Sized),
+    count: usize,
+    mut bytes: &'i [u8],
+    cx: Context,
+) -> Option<&'i [u8]> {
+    kept.begin();
+    for _ in 0..count {
+        kept.add(T::absent(F::DEFAULT));
+        bytes = kept.last_mut()?.take_whole(bytes, cx.element())?;
+    }
+    Some(bytes)
 }
 
 /// A vector that keeps the elements of an array of `F`.
@@ -189,8 +237,11 @@ pub(super) trait Elements<F, T>: DerefMut<Target = [T]> {
     /// Adds an element. The vector is not full.
     fn add(&mut self, element: T);
 
-    /// Adds the next elements if they can be read in one step. Returns `true` if the vector is full.
-    fn fill(&mut self, cursor: &mut Cursor<'_, '_>) -> bool;
+    /// Removes the last element.
+    fn remove_last(&mut self);
+
+    /// Returns `true` if there is no room for another element.
+    fn is_full(&self) -> bool;
 }
 
 impl<F, T: CaptureField<F>, LenT: LenType> Elements<F, T> for VecView<T, LenT> {
@@ -202,9 +253,12 @@ impl<F, T: CaptureField<F>, LenT: LenType> Elements<F, T> for VecView<T, LenT> {
         _ = self.push(element);
     }
 
-    fn fill(&mut self, cursor: &mut Cursor<'_, '_>) -> bool {
-        T::take_many(self, cursor);
-        self.is_full()
+    fn remove_last(&mut self) {
+        self.truncate(self.len().saturating_sub(1));
+    }
+
+    fn is_full(&self) -> bool {
+        self.len() == self.capacity()
     }
 }
 

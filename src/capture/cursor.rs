@@ -1,9 +1,9 @@
 //! The [`Cursor`] with which captures read the events of a message.
 
-use super::Text;
-use crate::error::ErrorKind;
+use super::payload::Refusal;
 use crate::schema::{Field, FieldId};
 use crate::stream::{Chunk, Decoder, EventKind};
+use crate::wire::Context;
 
 /// The current event of a capture, and access to the next ones.
 ///
@@ -168,10 +168,16 @@ impl<'c, 'i> Cursor<'c, 'i> {
         self.kind = self.decoder.next_for_capture(self.input);
     }
 
-    /// Reads up to `most` elements of an array of numbers, and returns their bytes. Each element has `size`
-    /// bytes. Reads only elements that the input contains completely.
-    pub(super) fn numbers(&mut self, size: usize, most: usize) -> &'i [u8] {
-        self.decoder.numbers(size, most, self.input)
+    /// Returns the input from the next array element on, and its context, if the caller may read the element itself.
+    #[inline(always)]
+    pub(super) fn next_element(&self) -> Option<(&'i [u8], Context)> {
+        self.decoder.next_element(self.input)
+    }
+
+    /// Moves past an element of `size` bytes that the caller has read.
+    #[inline(always)]
+    pub(super) fn end_element(&mut self, size: usize) {
+        self.decoder.end_element(size, self.input);
     }
 
     /// Returns the index of the wanted field that the event belongs to, in the structure whose fields are at
@@ -228,27 +234,23 @@ impl<'c, 'i> Cursor<'c, 'i> {
         None
     }
 
-    /// Fails with [`ErrorKind::CaptureOverflow`] for the value that has just begun. Always returns `false`,
+    /// Fails with [`CaptureOverflow`](crate::ErrorKind::CaptureOverflow) for the value that has just begun. Always returns `false`,
     /// which [`CaptureField::take`](super::CaptureField::take) then returns too.
+    pub(super) fn overflow(&mut self, bound: usize, need: u32) -> bool {
+        self.refuse(Refusal::Overflow { bound: bound as u32, need })
+    }
+
+    /// Fails since a container does not accept the event. Always returns `false`.
     #[cold]
-    pub fn overflow(&mut self, bound: usize, need: u32) -> bool {
-        let offset = self.decoder.span().start;
-        self.decoder.refuse(ErrorKind::CaptureOverflow { bound: bound as u32, need }, offset);
+    pub(super) fn refuse(&mut self, refusal: Refusal) -> bool {
+        let (kind, offset) = refusal.locate(self.decoder);
+        self.decoder.refuse(kind, offset);
         self.kind = None;
         false
     }
 
-    /// Appends the chunk of the event to `text`. Returns `true` after the last chunk, and `false` after other chunks and
-    /// after an error.
-    #[inline(always)]
-    pub(super) fn append(&mut self, text: &mut (impl Text + ?Sized), chunk: Chunk<'_>) -> bool {
-        match text.append_chunk(chunk, self.decoder) {
-            Ok(()) => chunk.is_last(),
-            Err((kind, offset)) => {
-                self.decoder.refuse(kind, offset);
-                self.kind = None;
-                false
-            }
-        }
+    /// Returns the four bytes of a string that precede the chunk of the event.
+    pub(super) fn before_chunk(&self) -> [u8; 4] {
+        self.decoder.before_chunk()
     }
 }

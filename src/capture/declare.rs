@@ -111,7 +111,9 @@ macro_rules! capture {
         const _: () = {
             #[allow(unused_imports, reason = "only fields without a bound need it")]
             use $crate::capture::macro_support::Unbounded as _;
-            use $crate::capture::macro_support::{self as __support, Keeping as _};
+            #[allow(unused_imports, reason = "not every declaration has fields")]
+            use $crate::capture::macro_support::Keeping as _;
+            use $crate::capture::macro_support as __support;
 
             type __Of = $($of)::+<'static>;
             const __DEFAULT: __Of = <__Of as $crate::define::FieldType<'static>>::DEFAULT;
@@ -163,6 +165,11 @@ macro_rules! capture {
                     }
                 }
 
+                #[inline(always)]
+                fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: __support::Context) -> Option<&'i [u8]> {
+                    __support::take_structure::<__Of>(self, bytes, cx)
+                }
+
                 fn is_absent(&self, default: __Of) -> bool {
                     let __Of { $( $field, )* .. } = default;
                     true $( && $field.__is_absent::<$ty>(&self.$field) )*
@@ -176,6 +183,22 @@ macro_rules! capture {
                     encoder.begin_struct(field)?;
                     <Self as $crate::capture::Capture>::put_fields(self, encoder)?;
                     encoder.end_struct()
+                }
+            }
+
+            #[allow(unused_variables, reason = "not every declaration has fields")]
+            impl __support::Keep for $name {
+                const WANTED: u64 = __WANTED;
+
+                #[cfg_attr(not(debug_assertions), inline(always))]
+                fn keep<'i>(&mut self, index: u8, bytes: &'i [u8], cx: __support::Context) -> Option<&'i [u8]> {
+                    let __Of { $( $field, )* .. } = __DEFAULT;
+                    $(
+                        if index == const { $crate::__captured!(__Of, $field).index() } {
+                            return $field.__take_whole::<$ty>(&mut self.$field, bytes, cx);
+                        }
+                    )*
+                    None
                 }
             }
 

@@ -2,19 +2,30 @@
 //!
 //! None of them reserves the length that a message claims, since the bytes may never arrive.
 
-use super::array::{Elements, put_elements, take_elements};
+use super::array::{Elements, put_elements, take_elements, take_whole_elements};
+use super::payload::{Payload, take_payload};
 use super::text::{Appended, Cut, push};
 use super::{CaptureField, Cursor, Text};
 use crate::error::Result;
 use crate::message::{Array, FieldType, Records};
 use crate::schema::FieldId;
-use crate::stream::{Chunk, Decoder, Encoder, Value};
+use crate::stream::{Chunk, Encoder, Value};
+use crate::wire::{Context, Extent, split_length};
 use std::string::String;
 use std::vec::Vec;
 
 impl Text for String {
-    fn append_chunk(&mut self, chunk: Chunk<'_>, decoder: &Decoder) -> Appended {
-        push(self, chunk, Cut::before(chunk, decoder), decoder)
+    fn append_chunk(&mut self, chunk: Chunk<'_>, before: [u8; 4]) -> Appended {
+        push(self, chunk, Cut::before(chunk, before))
+    }
+}
+
+impl Payload for String {
+    fn keep(&mut self, chunk: Chunk<'_>, before: [u8; 4]) -> Appended {
+        if chunk.is_first {
+            self.clear();
+        }
+        self.append_chunk(chunk, before)
     }
 }
 
@@ -23,13 +34,7 @@ impl CaptureField<&'static str> for String {
         Self::new()
     }
 
-    fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
-        let Some(chunk) = cursor.chunk() else { return true };
-        if chunk.is_first {
-            self.clear();
-        }
-        cursor.append(self, chunk)
-    }
+    take_payload!(&str, |self| self);
 
     fn is_absent(&self, _: &'static str) -> bool {
         self.is_empty()
@@ -40,20 +45,23 @@ impl CaptureField<&'static str> for String {
     }
 }
 
+impl Payload for Vec<u8> {
+    fn keep(&mut self, chunk: Chunk<'_>, _: [u8; 4]) -> Appended {
+        if chunk.is_first {
+            self.clear();
+        }
+        self.extend_from_slice(chunk.bytes);
+        Ok(())
+    }
+}
+
 macro_rules! bytes { ($($t:ty),*) => { $(
     impl CaptureField<$t> for Vec<u8> {
         fn absent(_: $t) -> Self {
             Self::new()
         }
 
-        fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
-            let Some(chunk) = cursor.chunk() else { return true };
-            if chunk.is_first {
-                self.clear();
-            }
-            self.extend_from_slice(chunk.bytes);
-            chunk.is_last()
-        }
+        take_payload!($t, |self| self);
 
         fn is_absent(&self, _: $t) -> bool {
             self.is_empty()
@@ -75,6 +83,11 @@ impl<F: FieldType<'static>, T: CaptureField<F>> CaptureField<Array<'static, F>> 
         take_elements(self, cursor, level)
     }
 
+    fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
+        let (count, rest) = split_length(bytes, Extent::array(0), cx)?;
+        take_whole_elements(self, count, rest, cx)
+    }
+
     fn is_absent(&self, _: Array<'static, F>) -> bool {
         self.is_empty()
     }
@@ -93,7 +106,11 @@ impl<F, T> Elements<F, T> for Vec<T> {
         self.push(element);
     }
 
-    fn fill(&mut self, _: &mut Cursor<'_, '_>) -> bool {
+    fn remove_last(&mut self) {
+        self.pop();
+    }
+
+    fn is_full(&self) -> bool {
         false
     }
 }

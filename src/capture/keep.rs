@@ -4,10 +4,10 @@ use super::cursor::bit_of;
 use super::{Capture, CaptureField, Cursor};
 use crate::define::support::body;
 use crate::error::{Error, ErrorKind, Result};
-use crate::message::FieldType;
+use crate::message::{FieldType, Keep};
 use crate::schema::{FieldId, StructSchema};
 use crate::stream::Encoder;
-use crate::wire::{Context, Writer};
+use crate::wire::{Context, ForCapture, Writer};
 
 /// Returns the schema of a structure.
 pub const fn structure<T: FieldType<'static>>() -> &'static StructSchema {
@@ -17,6 +17,13 @@ pub const fn structure<T: FieldType<'static>>() -> &'static StructSchema {
 /// Returns the id under which unknown tagged fields are captured.
 pub const fn unknown_tagged_fields<T: FieldType<'static>>() -> FieldId {
     body::<T>().field_id(FieldId::UNKNOWN)
+}
+
+tuned! {
+    /// Lets `kept` take its fields from the structure `S` at the start of `bytes`, and returns the bytes after it.
+    pub fn take_structure<'i, S: FieldType<'static>>(kept: &mut impl Keep, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
+        S::pass_fields::<ForCapture>(kept, bytes, cx)
+    }
 }
 
 /// Removes a field from `set` and returns its index: the field of the set that is written first. Returns
@@ -85,6 +92,17 @@ pub trait Keeping: Sized {
         level: u8,
     ) -> bool {
         kept.take(cursor, level)
+    }
+
+    /// Calls [`CaptureField::take_whole`].
+    #[inline(always)]
+    fn __take_whole<'i, C: CaptureField<Self>>(
+        self,
+        kept: &mut C,
+        bytes: &'i [u8],
+        cx: Context,
+    ) -> Option<&'i [u8]> {
+        kept.take_whole(bytes, cx)
     }
 
     /// Calls [`CaptureField::is_absent`].

@@ -1,10 +1,11 @@
 //! Keeps strings, complete or truncated. Chunks of a string may end inside a character.
 
+use super::CaptureField;
 use super::keep::check_whole;
-use super::{CaptureField, Cursor};
-use crate::error::{Error, ErrorKind, Result};
+use super::payload::{Payload, Refusal, take_payload};
+use crate::error::{Error, Result};
 use crate::schema::{Field, FieldId};
-use crate::stream::{Chunk, Decoder, Encoder, Event, Value};
+use crate::stream::{Chunk, Encoder, Event, Value};
 use crate::wire::Utf8;
 use core::{fmt, str};
 use heapless::string::StringView;
@@ -13,13 +14,13 @@ use heapless::{LenType, String};
 /// A string to which [`Event::append`] can append: a [`heapless::String`], a [`TruncatedString`] or, with the feature
 /// `std`, the standard library's `String`.
 pub trait Text {
-    /// Appends the chunk of a string that `decoder` has just returned.
+    /// Appends a chunk of a string. `before` has the last four bytes of the earlier chunks.
     #[doc(hidden)]
-    fn append_chunk(&mut self, chunk: Chunk<'_>, decoder: &Decoder) -> Appended;
+    fn append_chunk(&mut self, chunk: Chunk<'_>, before: [u8; 4]) -> Appended;
 }
 
-/// The result of appending a chunk. An error is its kind and its byte offset.
-pub(super) type Appended = core::result::Result<(), (ErrorKind, u32)>;
+/// The result of appending a chunk.
+pub(super) type Appended = core::result::Result<(), Refusal>;
 
 impl Event<'_, '_> {
     /// Appends the text of the event to `text`, if the event belongs to `field`. Returns `true` if it was the end of the
@@ -46,38 +47,41 @@ impl Event<'_, '_> {
     /// ```
     ///
     /// # Errors
-    /// - [`ErrorKind::CaptureOverflow`] if the string does not fit into a [`heapless::String`]. None of it is appended. A
+    /// - [`CaptureOverflow`](crate::ErrorKind::CaptureOverflow) if the string does not fit into a [`heapless::String`]. None of it is appended. A
     ///   [`TruncatedString`] instead keeps the characters that fit.
-    /// - [`ErrorKind::InvalidUtf8`] if the text to keep is not UTF-8.
+    /// - [`InvalidUtf8`](crate::ErrorKind::InvalidUtf8) if the text to keep is not UTF-8.
     pub fn append(
         &self,
         field: Field<&'static str>,
         text: &mut (impl Text + ?Sized),
     ) -> Result<bool> {
         let Some(chunk) = self.get(field) else { return Ok(false) };
-        match text.append_chunk(chunk, self.decoder) {
+        match text.append_chunk(chunk, self.decoder.before_chunk()) {
             Ok(()) => Ok(chunk.is_last()),
-            Err((kind, offset)) => Err(Error { kind, offset, field: field.id() }),
+            Err(refusal) => {
+                let (kind, offset) = refusal.locate(self.decoder);
+                Err(Error { kind, offset, field: field.id() })
+            }
         }
     }
 }
 
 impl<const N: usize, LenT: LenType> Text for String<N, LenT> {
     #[inline(always)]
-    fn append_chunk(&mut self, chunk: Chunk<'_>, decoder: &Decoder) -> Appended {
-        self.as_mut_view().append_chunk(chunk, decoder)
+    fn append_chunk(&mut self, chunk: Chunk<'_>, before: [u8; 4]) -> Appended {
+        self.as_mut_view().append_chunk(chunk, before)
     }
 }
 
 // Strings of all capacities share this function, which saves flash.
 impl<LenT: LenType> Text for StringView<LenT> {
-    fn append_chunk(&mut self, chunk: Chunk<'_>, decoder: &Decoder) -> Appended {
+    fn append_chunk(&mut self, chunk: Chunk<'_>, before: [u8; 4]) -> Appended {
         let (bound, need) =
             (self.capacity() as u32, chunk.total().saturating_add(self.len() as u32));
         if chunk.is_first && need > bound {
-            return Err((ErrorKind::CaptureOverflow { bound, need }, decoder.span().start));
+            return Err(Refusal::Overflow { bound, need });
         }
-        push(self, chunk, Cut::before(chunk, decoder), decoder)
+        push(self, chunk, Cut::before(chunk, before))
     }
 }
 
@@ -92,9 +96,7 @@ impl<const N: usize, LenT: LenType> CaptureField<&'static str> for String<N, Len
         self.clear();
     }
 
-    fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
-        take_text(self.as_mut_view(), cursor)
-    }
+    take_payload!(&str, |self| self.as_mut_view());
 
     fn is_absent(&self, _: &'static str) -> bool {
         self.is_empty()
@@ -105,18 +107,19 @@ impl<const N: usize, LenT: LenType> CaptureField<&'static str> for String<N, Len
     }
 }
 
-fn take_text<LenT: LenType>(kept: &mut StringView<LenT>, cursor: &mut Cursor<'_, '_>) -> bool {
-    let Some(chunk) = cursor.chunk() else { return true };
-    if chunk.is_first {
-        kept.clear();
+impl<LenT: LenType> Payload for StringView<LenT> {
+    fn keep(&mut self, chunk: Chunk<'_>, before: [u8; 4]) -> Appended {
+        if chunk.is_first {
+            self.clear();
+        }
+        self.append_chunk(chunk, before)
     }
-    cursor.append(kept, chunk)
 }
 
 /// The start of a string, as many complete characters as fit in `N` bytes, and the length of the string.
 ///
 /// [`Capture::encode`](super::Capture::encode) writes only the kept characters. Connections and frames refuse a string that
-/// has lost some, with [`ErrorKind::CaptureOverflow`].
+/// has lost some, with [`CaptureOverflow`](crate::ErrorKind::CaptureOverflow).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct TruncatedString<const N: usize> {
@@ -134,17 +137,18 @@ impl<const N: usize> TruncatedString<N> {
 }
 
 impl<const N: usize> Text for TruncatedString<N> {
-    fn append_chunk(&mut self, chunk: Chunk<'_>, decoder: &Decoder) -> Appended {
+    fn append_chunk(&mut self, chunk: Chunk<'_>, before: [u8; 4]) -> Appended {
         if chunk.is_first {
             // A program may have filled in `kept` without counting it.
             self.total = self.total.max(self.kept.len() as u32).saturating_add(chunk.total());
         }
         // After a character that did not fit, later characters must not be kept either.
-        let (before, cut) = (self.total.saturating_sub(chunk.total()), Cut::before(chunk, decoder));
-        if before as usize != self.kept.len() + usize::from(cut.len()) {
+        let (position, cut) =
+            (self.total.saturating_sub(chunk.total()), Cut::before(chunk, before));
+        if position as usize != self.kept.len() + usize::from(cut.len()) {
             return Ok(());
         }
-        push(self.kept.as_mut_view(), chunk, cut, decoder)
+        push(self.kept.as_mut_view(), chunk, cut)
     }
 }
 
@@ -158,14 +162,7 @@ impl<const N: usize> CaptureField<&'static str> for TruncatedString<N> {
         self.total = 0;
     }
 
-    fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
-        let Some(chunk) = cursor.chunk() else { return true };
-        if chunk.is_first {
-            self.kept.clear();
-            self.total = 0;
-        }
-        cursor.append(self, chunk)
-    }
+    take_payload!(&str, |self| self);
 
     fn is_absent(&self, _: &'static str) -> bool {
         self.total == 0
@@ -177,22 +174,28 @@ impl<const N: usize> CaptureField<&'static str> for TruncatedString<N> {
     }
 }
 
+impl<const N: usize> Payload for TruncatedString<N> {
+    fn keep(&mut self, chunk: Chunk<'_>, before: [u8; 4]) -> Appended {
+        if chunk.is_first {
+            self.__reset("");
+        }
+        self.append_chunk(chunk, before)
+    }
+}
+
 /// Appends the characters that end in a chunk, as far as they fit. `cut` is the start of the first one.
 pub(super) fn push(
     kept: &mut (impl fmt::Write + ?Sized),
     chunk: Chunk<'_>,
     mut cut: Cut,
-    decoder: &Decoder,
 ) -> Appended {
-    if cut.len() == 0 && shortcut!(push_all(kept, chunk.bytes)).is_some() {
+    if cut.len() == 0 && push_all(kept, chunk.bytes).is_some() {
         return Ok(());
     }
     // The character begins `begun` bytes before the last `left` bytes of the chunk.
-    let invalid = |begun: u8, left: usize| {
-        let offset = decoder.offset().saturating_sub(left as u32 + u32::from(begun));
-        Err((ErrorKind::InvalidUtf8, offset))
-    };
-    // Byte by byte, since a chunk can end inside a character. Small code then does not link `str::from_utf8`.
+    let invalid =
+        |begun: u8, left: usize| Err(Refusal::InvalidUtf8 { back: left as u32 + u32::from(begun) });
+    // Byte by byte, since a chunk can end inside a character, and a truncated string keeps the characters that fit.
     for (at, byte) in chunk.bytes.iter().enumerate() {
         let begun = cut.len();
         match cut.push(*byte) {
@@ -221,11 +224,11 @@ impl Cut {
     const EMPTY: Self = Self { bytes: Utf8::NONE, code: 0 };
 
     /// Returns the start of the character that a chunk continues, if it continues one.
-    pub(super) fn before(chunk: Chunk<'_>, decoder: &Decoder) -> Self {
+    pub(super) fn before(chunk: Chunk<'_>, before: [u8; 4]) -> Self {
         let mut cut = Self::EMPTY;
         if !chunk.is_first {
             // Bytes at the end of an earlier character are refused, and leave `cut` empty.
-            decoder.before_chunk().into_iter().for_each(|byte| _ = cut.push(byte));
+            before.into_iter().for_each(|byte| _ = cut.push(byte));
         }
         cut
     }

@@ -1,14 +1,15 @@
 //! Keeps numbers, bytes and nullable values.
 
+use super::payload::{Payload, Refusal, take_payload};
 use super::{CaptureField, Cursor};
 use crate::error::Result;
 use crate::message::{FieldType, Records, Uuid};
 use crate::schema::FieldId;
 use crate::stream::{Chunk, Encoder, EventKind, Value};
-use crate::wire::FromWire;
+use crate::wire::{Context, Extent, after_null};
 use heapless::{LenType, Vec, VecView};
 
-macro_rules! plain { ($($variant:ident: $t:ty $(, $from_bytes:expr)?;)*) => { $(
+macro_rules! plain { ($($variant:ident: $t:ty;)*) => { $(
     impl CaptureField<$t> for $t {
         #[inline(always)]
         fn absent(default: $t) -> Self {
@@ -23,19 +24,12 @@ macro_rules! plain { ($($variant:ident: $t:ty $(, $from_bytes:expr)?;)*) => { $(
             true
         }
 
-        $(
-            fn take_many<LenT: LenType>(
-                kept: &mut VecView<Self, LenT>,
-                cursor: &mut Cursor<'_, '_>,
-            ) {
-                let from_bytes: fn([u8; size_of::<$t>()]) -> $t = $from_bytes;
-                let bytes = cursor.numbers(size_of::<$t>(), kept.capacity() - kept.len());
-                for number in bytes.as_chunks().0 {
-                    // Never fails, since `numbers` returns at most as many as fit.
-                    _ = kept.push(from_bytes(*number));
-                }
-            }
-        )?
+        #[inline(always)]
+        fn take_whole<'i>(&mut self, bytes: &'i [u8], _: Context) -> Option<&'i [u8]> {
+            let (value, rest) = <$t>::split(bytes)?;
+            *self = value;
+            Some(rest)
+        }
 
         fn is_absent(&self, default: $t) -> bool {
             self.is(&default)
@@ -48,34 +42,29 @@ macro_rules! plain { ($($variant:ident: $t:ty $(, $from_bytes:expr)?;)*) => { $(
 )* } }
 plain! {
     Bool: bool;
-    I8: i8, i8::from_wire;
-    I16: i16, i16::from_wire;
-    U16: u16, u16::from_wire;
-    I32: i32, i32::from_wire;
-    U32: u32, u32::from_wire;
-    I64: i64, i64::from_wire;
-    F64: f64, f64::from_wire;
-    Uuid: Uuid, Uuid;
+    I8: i8;
+    I16: i16;
+    U16: u16;
+    I32: i32;
+    U32: u32;
+    I64: i64;
+    F64: f64;
+    Uuid: Uuid;
 }
 
-/// Keeps a complete value, or fails if it is too long. Vectors of all capacities share this
-/// function, which saves flash.
-pub(super) fn take_bytes<LenT: LenType>(
-    kept: &mut VecView<u8, LenT>,
-    cursor: &mut Cursor<'_, '_>,
-) -> bool {
-    let Some(chunk) = cursor.chunk() else { return true };
-    let bound = kept.capacity();
-    if chunk.is_first {
-        kept.clear();
+/// Keeps a complete value, or fails if it is too long.
+impl<LenT: LenType> Payload for VecView<u8, LenT> {
+    fn keep(&mut self, chunk: Chunk<'_>, _: [u8; 4]) -> core::result::Result<(), Refusal> {
+        let (bound, need) = (self.capacity() as u32, chunk.total());
+        if chunk.is_first {
+            self.clear();
+        }
+        // A value that is too long fails at its first chunk, so later chunks always fit.
+        if chunk.is_first && need > bound || self.extend_from_slice(chunk.bytes).is_err() {
+            return Err(Refusal::Overflow { bound, need });
+        }
+        Ok(())
     }
-    // A value that is too long fails at its first chunk, so later chunks always fit.
-    if chunk.is_first && chunk.total() as usize > bound
-        || kept.extend_from_slice(chunk.bytes).is_err()
-    {
-        return cursor.overflow(bound, chunk.total());
-    }
-    chunk.is_last()
 }
 
 macro_rules! bytes { ($($t:ty, |$encoder:ident, $field:ident, $kept:ident| $put:expr;)*) => { $(
@@ -89,9 +78,7 @@ macro_rules! bytes { ($($t:ty, |$encoder:ident, $field:ident, $kept:ident| $put:
             self.clear();
         }
 
-        fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
-            take_bytes(self.as_mut_view(), cursor)
-        }
+        take_payload!($t, |self| self.as_mut_view());
 
         fn is_absent(&self, _: $t) -> bool {
             self.is_empty()
@@ -123,6 +110,22 @@ impl<F: FieldType<'static>, T: CaptureField<F>> CaptureField<Option<F>> for Opti
             return true;
         }
         self.get_or_insert_with(|| T::absent(F::DEFAULT)).take(cursor, level)
+    }
+
+    #[inline(always)]
+    fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
+        // A structure has a marker, and the other types have their null in their length.
+        let mut rest = bytes;
+        let after_null = if const { F::TYPE.of.is_none() || F::TYPE.array } {
+            after_null(bytes, Extent::of(F::TYPE.kind, F::TYPE.array), cx)
+        } else {
+            (cx.is_nullable() && *rest.split_off_first()? >= 0x80).then_some(rest)
+        };
+        if after_null.is_some() {
+            *self = None;
+            return after_null;
+        }
+        self.get_or_insert_with(|| T::absent(F::DEFAULT)).take_whole(rest, cx.element())
     }
 
     fn is_absent(&self, default: Option<F>) -> bool {

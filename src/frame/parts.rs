@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::message::{FieldType, Message, Request};
 use crate::pinned::{Pinned, Source};
 use crate::schema::FieldId;
-use crate::wire::{AllVersions, AnyVersion, Context, Mode, Place, WithGaps, Writer};
+use crate::wire::{AnyVersion, Context, Mode, Place, WithGaps, Writer};
 
 /// The parts of a frame with up to `N` [gaps](crate::pinned::gap()), in the order in which they have to be sent.
 ///
@@ -197,7 +197,7 @@ impl Frame<'_, RequestHeader<'_>> {
         let header_cx = Context::of_message(&ResponseHeader::SCHEMA, Mode::Strict, header_version)?;
         let (len, count) = write_frame(buffer, &mut places, |writer| {
             writer.fixed([0; SIZE.end]);
-            self.response_header().write::<AllVersions>(writer, header_cx, FieldId::NONE);
+            self.response_header().write::<AnyVersion>(writer, header_cx, FieldId::NONE);
             response.write_value(writer, cx, FieldId::NONE);
         })?;
         Ok(Parts::new(buffer, len, places, count))

@@ -7,7 +7,7 @@ use super::{Error, ErrorKind, MessageSchema, Result, Role};
 use crate::api::header::{RequestHeader, ResponseHeader};
 use crate::message::Message;
 use crate::schema::{Kind, StructSchema};
-use crate::wire::{AllVersions, Context, Extent, Mode, WriteStatus, Writer};
+use crate::wire::{AnyVersion, Context, Extent, Mode, WriteStatus, Writer};
 
 /// A batch of magic 2 without records.
 #[rustfmt::skip]
@@ -93,7 +93,7 @@ fn structure(of: &StructSchema, cx: Context, writer: &mut Writer<'_>) {
         let (id, kind) = (of.field_id(index), row.kind());
         let mut cx = cx.of(row);
         if row.is_array() {
-            writer.length::<AllVersions>(Extent::of(kind, true), Some(1), cx, id);
+            writer.length::<AnyVersion>(Extent::of(kind, true), Some(1), cx, id);
             cx = cx.element();
         }
         match kind {
@@ -106,10 +106,10 @@ fn structure(of: &StructSchema, cx: Context, writer: &mut Writer<'_>) {
                 }
             }
             Kind::Str | Kind::Bytes => {
-                writer.length::<AllVersions>(Extent::of(kind, false), Some(0), cx, id)
+                writer.length::<AnyVersion>(Extent::of(kind, false), Some(0), cx, id)
             }
             Kind::Records => {
-                writer.length::<AllVersions>(Extent::BYTES, Some(EMPTY_BATCH.len()), cx, id);
+                writer.length::<AnyVersion>(Extent::BYTES, Some(EMPTY_BATCH.len()), cx, id);
                 writer.put(&EMPTY_BATCH);
             }
             _ => writer.put([0; 16].get(..usize::from(kind.size())).unwrap_or(&[])),

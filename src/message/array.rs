@@ -9,7 +9,7 @@ pub use iter::ArrayIter;
 
 use super::FieldType;
 use crate::error::ErrorKind;
-use crate::wire::{Context, CopyOne, Elements};
+use crate::wire::{Context, ElementCode, Elements};
 use core::fmt;
 use heapless::LenType;
 
@@ -60,9 +60,9 @@ pub enum Array<'a, T> {
 #[derive(Clone, Copy)]
 pub struct EncodedArray<'a> {
     elements: Elements<'a>,
-    /// Re-encodes an element in another version. Passed as a pointer, so that programs that only encode do
-    /// not link the decoder.
-    copy: Option<CopyOne>,
+    /// The functions for the elements, or `None` for a short array of numbers. They are behind a pointer, so that programs
+    /// that only encode do not link the decoder.
+    code: Option<&'static ElementCode>,
 }
 
 impl<'a, T> Array<'a, T> {

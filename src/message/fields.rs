@@ -1,12 +1,11 @@
-//! Looks up the fields of a structure, for [`Reading`](super::Reading) and [`Writing`](super::Writing). The code
-//! that the definition macros generate consists of calls to these two.
+//! Looks up the fields of a structure, for [`Reading`](super::Reading), [`Passing`](super::Passing) and
+//! [`Writing`](super::Writing). The code that the definition macros generate consists of calls to these three.
 //!
-//! On targets where the code is built for speed, adjacent fields of fixed size are read and written together,
-//! as one run of bytes.
+//! Adjacent fields of fixed size are read together, as one run of bytes. The fast variant also writes them so.
 
 use super::FieldType;
 use crate::schema::{FieldId, FieldSchema, StructSchema};
-use crate::wire::{AllVersions, Context, VersionSet};
+use crate::wire::{Context, VersionSet};
 
 /// The next field to read or write.
 pub(super) struct Next {
@@ -18,24 +17,13 @@ pub(super) struct Next {
 }
 
 impl Next {
-    /// Returns the field at `index`. For pinned versions, the compiler computes the result.
+    /// Returns the field at `index`. The compiler computes all of it that does not depend on the version.
     #[inline(always)]
     pub(super) fn new<V: VersionSet>(
         of: &'static StructSchema,
         cx: Context,
         index: u8,
     ) -> Option<Self> {
-        if V::IS_PINNED { Self::look_up::<V>(of, cx, index) } else { Self::shared(of, cx, index) }
-    }
-
-    tuned! {
-        fn shared(of: &'static StructSchema, cx: Context, index: u8) -> Option<Self> {
-            Self::look_up::<AllVersions>(of, cx, index)
-        }
-    }
-
-    #[inline(always)]
-    fn look_up<V: VersionSet>(of: &'static StructSchema, cx: Context, index: u8) -> Option<Self> {
         let row = of.row(index)?;
         let is_there = row.tag().is_none() && V::is_in(cx, row.versions());
         Some(Self { row, is_there, cx: V::of_field(cx, row), field: of.field_id(index) })
@@ -44,18 +32,7 @@ impl Next {
 
 /// Returns the schema of the structure `S`.
 #[inline(always)]
-pub(super) const fn schema<'a, V: VersionSet, S: FieldType<'a>>() -> &'static StructSchema {
-    if V::IS_PINNED {
-        // A constant, since the compiler cannot read a `static` of another crate without LTO.
-        const { &S::TYPE.structure().with_fields(S::TYPE.structure().fields) }
-    } else {
-        const { S::TYPE.structure() }
-    }
-}
-
-/// Returns a schema with only the id of the structure `S`. That is enough for the tagged fields of a structure that
-/// defines none, and keeps the table of its fields out of programs with pinned versions.
-#[inline(always)]
-pub(super) const fn empty_schema<'a, S: FieldType<'a>>() -> &'static StructSchema {
-    const { &S::TYPE.structure().with_fields(&[]) }
+pub(super) const fn schema<'a, S: FieldType<'a>>() -> &'static StructSchema {
+    // A constant, since the compiler cannot read a `static` of another crate without LTO.
+    const { &S::TYPE.structure().with_fields(S::TYPE.structure().fields) }
 }

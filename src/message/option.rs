@@ -1,6 +1,6 @@
 //! Implements [`FieldType`] for fields that can be null.
 
-use super::{FieldType, Reading, Writing};
+use super::FieldType;
 use crate::schema::{FieldId, FieldSchema, Type};
 use crate::wire::{Context, Reader, VersionSet, Writer};
 
@@ -32,13 +32,13 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Option<T> {
     }
 
     #[inline(always)]
-    fn read_next(fields: &mut Reading<'_, 'a>) -> Self {
-        T::read_next_nullable(fields)
-    }
-
-    #[inline(always)]
-    fn write_next(&self, fields: &mut Writing<'_, '_>) {
-        T::write_next_nullable(self, fields);
+    fn pass<V: VersionSet>(bytes: &[u8], cx: Context) -> Option<&[u8]> {
+        // The other types have their null in their length.
+        if const { T::TYPE.of.is_some() && !T::TYPE.array } && cx.is_nullable() {
+            let (marker, rest) = bytes.split_first()?;
+            return if *marker < 0x80 { T::pass::<V>(rest, cx) } else { Some(rest) };
+        }
+        T::pass::<V>(bytes, cx)
     }
 
     #[inline(always)]

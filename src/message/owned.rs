@@ -2,7 +2,7 @@
 
 use super::{FieldType, Message};
 use crate::error::Result;
-use crate::wire::{AllVersions, Context, Mode};
+use crate::wire::{AnyVersion, Context, Mode};
 use core::fmt;
 use core::marker::PhantomData;
 use std::vec::Vec;
@@ -34,14 +34,14 @@ impl<M: Message<'static>> OwnedMessage<M> {
     /// The errors of [`Message::decode`].
     pub fn new(version: i16, bytes: Vec<u8>) -> Result<Self> {
         let cx = Context::of_message(&M::SCHEMA, Mode::default(), version)?;
-        super::decode::<AllVersions, M::With<'_>>(cx, &bytes)?;
+        super::decode::<AnyVersion, M::With<'_>>(cx, &bytes)?;
         Ok(Self { bytes, cx, message: PhantomData })
     }
 
     /// Returns the struct of the message. Each call decodes the bytes again, so keep the result while you use it.
     pub fn get(&self) -> M::With<'_> {
         // Never fails, since `new` has decoded the same bytes.
-        super::decode::<AllVersions, _>(self.cx, &self.bytes).unwrap_or(FieldType::DEFAULT)
+        super::decode::<AnyVersion, _>(self.cx, &self.bytes).unwrap_or(FieldType::DEFAULT)
     }
 
     /// Returns the version of the message.

@@ -1,10 +1,10 @@
 //! Writes the fields of a structure, one after another.
 
 use super::fields::{self, Next};
-use super::{Array, FieldType, TagWriter, TaggedFields};
+use super::{FieldType, TagWriter, TaggedFields};
 use crate::error::ErrorKind;
 use crate::schema::{FieldId, FieldSchema, StructSchema};
-use crate::wire::{AllVersions, At, Context, CopyOne, Elements, VersionSet, Writer, copy_exact};
+use crate::wire::{At, Context, VersionSet, Writer};
 use core::{mem, slice};
 
 /// Writes the fields of a structure.
@@ -27,7 +27,7 @@ impl<'w, 'b> Writing<'w, 'b> {
         writer: &'w mut Writer<'b>,
         cx: Context,
     ) -> Self {
-        let (of, cx) = (fields::schema::<V, S>(), V::narrow(cx));
+        let (of, cx) = (fields::schema::<S>(), V::narrow(cx));
         Self { writer, run: &mut [], of, cx, index: 0, known_tags: 0 }
     }
 
@@ -55,15 +55,13 @@ impl<'w, 'b> Writing<'w, 'b> {
         value: &T,
         overrides: &mut impl Overrides<V>,
     ) {
-        if !V::IS_PINNED {
-            value.write_next(self);
-        } else if !overrides.write(index, self) {
+        if !overrides.write(index, self) {
             self.field::<V, T>(value);
         }
     }
 
     /// Writes the next field, which has this value.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn field<'a, V: VersionSet, T: FieldType<'a>>(&mut self, value: &T) {
         match self.advance::<V>() {
             Some(next) if next.is_there => {
@@ -105,104 +103,11 @@ impl<'w, 'b> Writing<'w, 'b> {
         Some((self.writer, next.cx, next.field))
     }
 
-    tuned! {
-        /// Writes the next field, of any type.
-        pub(super) fn any<'a, T: FieldType<'a>>(&mut self, value: &T) {
-            self.field::<AllVersions, T>(value);
-        }
-    }
-
-    tuned! {
-        /// Writes the bytes of the next field, which is a number.
-        pub(super) fn number(&mut self, bytes: &[u8]) {
-            match self.advance::<AllVersions>() {
-                Some(Next { is_there: true, .. }) => {
-                    let of_run = shortcut!(self.number_of_run(bytes));
-                    if of_run.is_none() {
-                        self.writer.put(bytes);
-                    }
-                }
-                Some(next) if !next.row.default().is_number(bytes, next.row.kind()) => {
-                    self.absent::<AllVersions>(&next);
-                }
-                _ => {}
-            }
-        }
-    }
-
-    #[inline(always)]
-    fn number_of_run(&mut self, bytes: &[u8]) -> Option<()> {
-        if let Some((out, rest)) = mem::take(&mut self.run).split_at_mut_checked(bytes.len()) {
-            copy_exact(out, bytes);
-            self.run = rest;
-        }
-        Some(())
-    }
-
-    /// Writes the next field, which is an array.
-    #[inline(always)]
-    pub(super) fn array<'a, T: FieldType<'a>>(&mut self, array: Option<&Array<'a, T>>) {
-        // One function for each type of array is fast, one function for all of them is small.
-        if shortcut!(self.array_of_type(array)).is_none() {
-            Array::write_field(array, self);
-        }
-    }
-
-    #[inline(always)]
-    fn array_of_type<'a, T: FieldType<'a>>(&mut self, array: Option<&Array<'a, T>>) -> Option<()> {
-        if let Some(next) = self.begin_array(array.map(Array::len)) {
-            Array::write_nullable::<AllVersions>(array, self.writer, next.cx, next.field);
-        }
-        Some(())
-    }
-
-    /// Writes the next field, which is an array of any type: its count or null, and the elements in
-    /// `encoded`, if there are any. Then returns the writer, the context and the field, so that the caller
-    /// can write its own elements. Returns `None` if the field is a tagged field, which is written later, or
-    /// does not exist in this version.
-    #[inline(never)]
-    pub(super) fn elements(
-        &mut self,
-        count: Option<usize>,
-        encoded: Option<(&Elements<'_>, Option<CopyOne>)>,
-    ) -> Option<(&mut Writer<'b>, Context, FieldId)> {
-        let next = self.begin_array(count)?;
-        self.writer.array(count, encoded, next.cx, next.field);
-        Some((self.writer, next.cx.element(), next.field))
-    }
-
-    /// Moves to the next field, which is an array. Returns the field if the caller has to write the array
-    /// now. `count` is the number of elements, or `None` for null.
-    #[inline(always)]
-    fn begin_array(&mut self, count: Option<usize>) -> Option<Next> {
-        let next = self.advance::<AllVersions>()?;
-        if next.is_there {
-            return Some(next);
-        }
-        let default = if next.row.default().is_null() { None } else { Some(0) };
-        if count != default {
-            self.absent::<AllVersions>(&next);
-        }
-        None
-    }
-
     /// Handles a field that is not written now, although its value is not the default. Counts the field
     /// if it is a tagged field, which is written later. Otherwise this version lacks the field, which is
     /// an error unless the field is ignorable.
     #[inline(always)]
     fn absent<V: VersionSet>(&mut self, next: &Next) {
-        if V::IS_PINNED { self.count_or_refuse::<V>(next) } else { self.any_absent(next) }
-    }
-
-    tuned! {
-        /// The copy of [`absent`](Self::absent) that all code without pinned versions shares.
-        fn any_absent(&mut self, next: &Next) {
-            self.count_or_refuse::<AllVersions>(next);
-        }
-    }
-
-    #[inline(always)]
-    fn count_or_refuse<V: VersionSet>(&mut self, next: &Next) {
         if V::is_in(self.cx, next.row.versions()) {
             self.known_tags += 1;
         } else if !next.row.is_ignorable() {
@@ -236,33 +141,16 @@ impl<'w, 'b> Writing<'w, 'b> {
     }
 
     /// Writes the tagged fields of a structure that defines none.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub fn unknown_tagged_fields<V: VersionSet>(mut self, unknown: &TaggedFields<'_>, at: FieldId) {
-        if !V::IS_PINNED {
-            self.any_unknown(unknown, at);
-        } else if !self.no_tags::<V>(unknown, at) {
-            self.unknown(unknown, &StructSchema::EMPTY, at);
+        if !self.no_tags::<V>(unknown, at) {
+            let cx = self.cx;
+            self.tags(|writer, _| unknown.__write(writer, cx, &StructSchema::EMPTY, at));
         }
-    }
-
-    tuned! {
-        /// The copy of `unknown_tagged_fields` that all code without pinned versions shares.
-        fn any_unknown(mut self, unknown: &TaggedFields<'_>, at: FieldId) {
-            if !self.no_tags::<AllVersions>(unknown, at) {
-                let of = self.of;
-                self.unknown(unknown, of, at);
-            }
-        }
-    }
-
-    #[inline(always)]
-    fn unknown(self, unknown: &TaggedFields<'_>, of: &StructSchema, at: FieldId) {
-        let cx = self.cx;
-        self.tags(|writer, _| unknown.__write(writer, cx, of, at));
     }
 }
 
-/// Replacements for some fields of a structure. Only code for pinned versions uses them.
+/// Replacements for some fields of a structure.
 #[doc(hidden)]
 pub trait Overrides<V> {
     /// Writes the next field, which is at `index`, and returns `true` if there is a replacement for it.
@@ -287,16 +175,9 @@ impl<V> Overrides<V> for () {
     }
 }
 
-tuned! {
-    /// Writes a structure in any version.
-    pub(super) fn structure<'a, S: FieldType<'a>>(this: &S, writer: &mut Writer<'_>, cx: Context, at: FieldId) {
-        this.write_fields::<AllVersions>(&mut (), writer, cx, at);
-    }
-}
-
 foldable! {
     /// Writes a structure in one of the versions `V`.
-    pub(super) fn pinned_structure<'a, V: VersionSet, S: FieldType<'a>>(
+    pub(super) fn structure<'a, V: VersionSet, S: FieldType<'a>>(
         this: &S,
         writer: &mut Writer<'_>,
         cx: Context,

@@ -63,18 +63,6 @@ impl DefaultValue {
         }
     }
 
-    /// Writes the default to `out`, which has the size of `kind`. Null is written as 0.
-    pub(crate) fn put_number(self, out: &mut [u8], kind: Kind) {
-        let (mut number, flip) = self.low_bytes(kind);
-        for byte in out.iter_mut().rev() {
-            *byte = number as u8;
-            number >>= 8;
-        }
-        if let Some(first) = out.first_mut() {
-            *first ^= flip;
-        }
-    }
-
     /// Returns `true` if `bytes`, which has the size of `kind`, is the encoded default. Null counts as 0.
     pub(crate) fn is_number(self, bytes: &[u8], kind: Kind) -> bool {
         let (mut number, flip) = self.low_bytes(kind);

@@ -58,19 +58,6 @@ impl StructSchema {
         self.fields.get(usize::from(index))
     }
 
-    /// Returns `true` if all fields without a tag are numbers, UUIDs or arrays of them, for which any bytes are valid.
-    pub(crate) const fn has_only_numbers(&self) -> bool {
-        let mut rest = self.fields;
-        while let [row, after @ ..] = rest {
-            let is_number = row.kind().size() != 0 && !matches!(row.kind(), super::Kind::Bool);
-            if row.tag().is_none() && (!is_number || row.is_classic()) {
-                return false;
-            }
-            rest = after;
-        }
-        true
-    }
-
     /// Returns the schema of the structure that `field` contains, as its value or as array
     /// elements. Returns `None` if `field` contains no structures.
     #[inline(always)]
@@ -91,6 +78,18 @@ impl StructSchema {
             rest = tail;
         }
         None
+    }
+
+    /// Returns `true` if the structure defines a tagged field.
+    pub(crate) const fn has_tagged_fields(&self) -> bool {
+        let mut rest = self.fields;
+        while let [row, tail @ ..] = rest {
+            if row.tag().is_some() {
+                return true;
+            }
+            rest = tail;
+        }
+        false
     }
 
     /// Returns the tagged field with this tag, and its index.

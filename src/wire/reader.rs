@@ -1,10 +1,12 @@
 //! Reads values from bytes.
 
 use super::fault::{Fault, What};
-use super::{Context, Elements, Extent, FromWire, PassOne, copy_exact, is_marker, is_true, varint};
+use super::split::{after_null, long_length, short_length};
+use super::varint;
+use super::{At, Context, ElementCode, Elements, Extent, FromWire, is_marker, is_true};
 use crate::error::ErrorKind;
 use crate::linear_time;
-use crate::schema::{FieldId, Kind, StructSchema};
+use crate::schema::{FieldId, Kind, MAX_RUN, StructSchema};
 
 /// Reads values from the start of a slice.
 ///
@@ -43,17 +45,15 @@ impl<'a> Reader<'a> {
     /// Keeps an error located at the start of `at`, unless the reader has kept an earlier error.
     #[inline(always)]
     pub(crate) fn fail(&mut self, at: &'a [u8], what: What, cx: Context, field: FieldId) {
-        *self = self.failed(at, Fault::new(what, cx, field));
+        self.apart(|reader| reader.keep(at, Fault::new(what, cx, field)));
     }
 
-    // Takes and returns the reader by value, so that the compiler can keep it in registers.
     #[cold]
     #[inline(never)]
-    fn failed(self, at: &'a [u8], fault: Fault) -> Self {
-        if self.has_failed() {
-            return self;
+    fn keep(&mut self, at: &'a [u8], fault: Fault) {
+        if !self.has_failed() {
+            *self = Self { rest: at.get(..0).unwrap_or(&[]), fault };
         }
-        Self { rest: at.get(..0).unwrap_or(&[]), fault }
     }
 
     /// Runs `read` on a copy of the reader and stores the copy back. Passing `&mut self` to a function that
@@ -122,62 +122,46 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads a value of this kind into `out`, which has the size of the value. Does not change `out` if the
-    /// read fails.
+    /// Keeps an error if `bytes` begins with a `bool` that strict mode refuses.
     #[inline(always)]
-    pub(crate) fn number(&mut self, out: &mut [u8], kind: Kind, cx: Context, field: FieldId) {
-        linear_time::add_steps(1);
-        let is_there = match self.rest.split_at_checked(out.len()) {
-            Some((bytes, _)) if kind == Kind::Bool && cx.is_strict() && bytes > &[1] => false,
-            Some((bytes, rest)) => {
-                self.rest = rest;
-                copy_exact(out, bytes);
-                true
-            }
-            None => false,
-        };
-        if !is_there {
-            self.fail(self.rest, What::Value(kind), cx, field);
+    pub(crate) fn check_bool(&mut self, bytes: &'a [u8], cx: Context, field: FieldId) {
+        if matches!(bytes, [2..=255, ..]) && cx.is_strict() {
+            self.fail(bytes, What::Value(Kind::Bool), cx, field);
         }
     }
 
-    /// Reads `n` bytes: the field at `index` and the fields of fixed size directly after it. Returns a reader
-    /// of these bytes, or of zeros if the read fails.
+    /// Reads `n` bytes: the field `at` and the fields of fixed size directly after it. Returns zeros if the read fails.
     #[inline(always)]
-    pub(crate) fn run(
-        &mut self,
-        n: usize,
-        cx: Context,
-        index: u8,
-        of: &'static StructSchema,
-    ) -> Self {
-        const ZEROS: &[u8] = &[0; 256];
+    pub(crate) fn run(&mut self, n: usize, at: At, of: &'static StructSchema) -> &'a [u8] {
+        linear_time::add_steps(1);
         if let Some((run, rest)) = self.rest.split_at_checked(n) {
             self.rest = rest;
-            return Self::new(run);
+            return run;
         }
-        *self = self.cut(cx, index, of);
-        Self::new(ZEROS.get(..n).unwrap_or(&[]))
+        self.apart(|reader| reader.cut(at, of)).get(..n).unwrap_or(&[])
     }
 
     /// Keeps the error of a failed [`run`](Self::run), which is located at the first field that is incomplete
-    /// or invalid. `first` is the index of the first field that `run` had to read.
+    /// or invalid.
     #[cold]
     #[inline(never)]
-    fn cut(mut self, cx: Context, first: u8, of: &'static StructSchema) -> Self {
+    fn cut(&mut self, at: At, of: &'static StructSchema) -> &'static [u8; MAX_RUN] {
+        let At { cx, index: first } = at;
         let rows = of.fields.get(usize::from(first)..).unwrap_or(&[]);
-        for (row, index) in rows.iter().zip(first..) {
-            let size = usize::from(row.fixed_size());
+        let mut index = first;
+        for row in rows {
+            let size = usize::from(row.kind().size());
             let is_bad =
                 row.kind() == Kind::Bool && cx.is_strict() && matches!(self.rest, [2..=255, ..]);
             if self.rest.len() < size || is_bad {
                 let what = What::Value(row.kind());
-                self.fail(self.rest, what, cx.of(row), of.field_id(index));
+                self.fail(self.rest, what, Context::NONE, of.field_id(index));
                 break;
             }
             self.rest = self.rest.get(size..).unwrap_or(&[]);
+            index = index.wrapping_add(1);
         }
-        self
+        &[0; MAX_RUN]
     }
 
     /// Reads an unsigned varint of 32 bits.
@@ -285,145 +269,93 @@ impl<'a> Reader<'a> {
         self.length(extent, cx)
     }
 
-    /// Fast path: reads a length or count in one of the most frequent forms. Returns `Some(None)` for null.
-    /// Returns `None` if the form is another one, so that the caller has to use [`length`](Self::length).
-    #[inline(always)]
-    pub(crate) fn quick_length(&mut self, extent: Extent, cx: Context) -> Option<Option<usize>> {
-        let (length, rest) = match self.rest {
-            [0, rest @ ..] if cx.is_flexible() && cx.is_nullable() => {
-                self.rest = rest;
-                return Some(None);
-            }
-            [byte @ 1..=0x7f, rest @ ..] if cx.is_flexible() => (u32::from(*byte) - 1, rest),
-            // Bytes and records often have a length of two or three bytes.
-            [low @ 0x80..=0xff, high @ 1..=0x7f, rest @ ..]
-                if extent.is_wide() && cx.is_flexible() =>
-            {
-                (u32::from(*low & 0x7f) + (u32::from(*high) << 7) - 1, rest)
-            }
-            [low @ 0x80..=0xff, high @ 0x80..=0xff, highest @ 1..=0x7f, rest @ ..]
-                if extent.is_wide() && cx.is_flexible() =>
-            {
-                let (low, high) = (u32::from(*low & 0x7f), u32::from(*high & 0x7f) << 7);
-                (low + high + (u32::from(*highest) << 14) - 1, rest)
-            }
-            [high @ 0..=0x7f, low, rest @ ..] if extent.is_narrow() && !cx.is_flexible() => {
-                (u32::from(u16::from_wire([*high, *low])), rest)
-            }
-            [a @ 0..=0x7f, b, c, d, rest @ ..] if !extent.is_narrow() && !cx.is_flexible() => {
-                (u32::from_wire([*a, *b, *c, *d]), rest)
-            }
-            _ => return None,
-        };
-        if !extent.fits(length, rest.len() as u32) {
-            return None;
-        }
-        self.rest = rest;
-        Some(Some(length as usize))
-    }
-
-    /// Reads the count of an array with elements of this kind. Returns `None` for null, and if the read
-    /// fails.
-    #[inline(always)]
-    pub(crate) fn count(&mut self, kind: Kind, cx: Context, field: FieldId) -> Option<usize> {
-        match shortcut!(self.quick_length(Extent::of(kind, true), cx)) {
-            Some(count) => count,
-            None => self.apart(|reader| reader.any_length(What::Count(kind), cx, field)),
-        }
-    }
-
     /// Reads the length and the bytes of a string, bytes or records. Returns `None` for null, and if the read
     /// fails.
     #[inline(always)]
     pub(crate) fn payload(&mut self, kind: Kind, cx: Context, field: FieldId) -> Option<&'a [u8]> {
-        let length = match shortcut!(self.quick_length(Extent::of(kind, false), cx)) {
-            Some(length) => length?,
-            None => self.apart(|reader| reader.any_length(What::Value(kind), cx, field))?,
-        };
+        linear_time::add_steps(1);
+        let extent = Extent::of(kind, false);
+        if let Some((length, rest)) = short_length(self.rest, extent, cx)
+            && let Some((bytes, rest)) = rest.split_at_checked(length)
+        {
+            self.rest = rest;
+            return Some(bytes);
+        }
+        if let Some(rest) = after_null(self.rest, extent, cx) {
+            self.rest = rest;
+            return None;
+        }
+        let length =
+            self.apart(|reader| reader.any_length(What::Value(kind), extent, cx, field))?;
         // This cannot fail: the length has been checked.
         self.take(length).ok()
     }
 
+    /// Reads a length or count in any form. Returns `None` for null, and if the read fails.
     #[inline(never)]
-    fn any_length(&mut self, what: What, cx: Context, field: FieldId) -> Option<usize> {
+    fn any_length(
+        &mut self,
+        what: What,
+        extent: Extent,
+        cx: Context,
+        field: FieldId,
+    ) -> Option<usize> {
         let start = self.rest;
-        let extent = match what {
-            What::Count(kind) => Extent::of(kind, true),
-            What::Value(kind) => Extent::of(kind, false),
-            _ => Extent::BYTES,
-        };
+        // Most batches have a long length.
+        if extent.is_wide()
+            && let Some((length, rest)) = long_length(start, extent, cx)
+        {
+            self.rest = rest;
+            return Some(length);
+        }
         self.skip_length(extent, cx).unwrap_or_else(|_| {
             self.fail(start, what, cx, field);
             None
         })
     }
 
-    /// Fast path: reads a count that fits in one byte, and then that number of elements of `size` bytes each.
-    /// Returns the count and the bytes of the elements.
+    /// Checks and skips an array, and returns its elements. Returns `None` for null, and if the read fails.
     #[inline(always)]
-    fn short_run(&mut self, size: usize, cx: Context) -> Option<(u8, &'a [u8])> {
-        if !cx.is_flexible() {
-            let [0, 0, 0, count, rest @ ..] = self.rest else { return None };
-            let (run, rest) = rest.split_at_checked(usize::from(*count) * size)?;
-            self.rest = rest;
-            return Some((*count, run));
-        }
-        let [byte @ 1..=0x7f, rest @ ..] = self.rest else { return None };
-        let (run, rest) = rest.split_at_checked((usize::from(*byte) - 1) * size)?;
-        self.rest = rest;
-        Some((*byte - 1, run))
-    }
-
-    tuned! {
-        /// Checks and skips an array, and returns its elements. `each` checks and skips one element, and is
-        /// `None` if all elements have the size of `kind` and need no check. Returns `None` for null, and if
-        /// the read fails.
-        pub(crate) fn elements(
-            &mut self,
-            kind: Kind,
-            each: Option<PassOne<'a>>,
-            cx: Context,
-            field: FieldId,
-        ) -> Option<Elements<'a>> {
-            self.elements_inline(kind, each, cx, field)
-        }
-    }
-
-    /// The code of [`elements`](Self::elements), for a caller that all arrays share. A second frame there would take 48 bytes of
-    /// stack for each level of nesting.
-    #[inline(always)]
-    pub(crate) fn elements_inline(
+    pub(crate) fn elements(
         &mut self,
-        kind: Kind,
-        each: Option<PassOne<'a>>,
+        code: &ElementCode,
         cx: Context,
         field: FieldId,
     ) -> Option<Elements<'a>> {
-        let count = self.count(kind, cx, field)?;
-        let (mut at, cx) = (*self, cx.element());
-        match each {
-            Some(pass) => {
-                for _ in 0..count {
-                    pass(&mut at, cx.passing(), field);
-                    if at.has_failed() {
-                        *self = at;
-                        return None;
-                    }
+        let count = match short_length(self.rest, Extent::array(0), cx) {
+            Some((count, rest)) if count * usize::from(code.size.max(1)) <= rest.len() => {
+                self.rest = rest;
+                count
+            }
+            _ => self.apart(|reader| {
+                reader.any_length(What::Count(code.kind), Extent::array(code.size), cx, field)
+            })?,
+        };
+        let (start, cx) = (self.rest, cx.element());
+        // Numbers have no function to read them, and any bytes are valid ones, also in strict mode.
+        if (!cx.is_strict() || code.read.is_none())
+            && let Some(rest) = (code.pass)(start, count, cx)
+        {
+            self.rest = rest;
+        } else {
+            // Reading finds the exact error, and knows the rules of strict mode.
+            for _ in 0..count {
+                self.apart(|reader| (code.check)(reader, cx, field));
+                if self.has_failed() {
+                    return None;
                 }
             }
-            // This cannot fail: the count has been checked.
-            None => drop(at.take(count * usize::from(kind.size()))),
         }
-        let (bytes, count) = (at.since(*self), count as u32);
-        *self = at;
-        Some(Elements { bytes, count, cx: cx.trusted() })
+        let bytes = start.get(..start.len() - self.rest.len())?;
+        Some(Elements { bytes, count: count as u32, cx: cx.trusted() })
     }
 
-    /// Fast path: reads an array with elements of `size` bytes if its count fits in one byte.
-    /// Returns `None` otherwise.
+    /// Fast path: reads an array with elements of `size` bytes if it has few of them. Returns `None` otherwise.
     #[inline(always)]
     pub(crate) fn short_array(&mut self, size: usize, cx: Context) -> Option<Elements<'a>> {
-        let (count, bytes) = self.short_run(size, cx)?;
-        Some(Elements { bytes, count: u32::from(count), cx: cx.element().trusted() })
+        let (count, rest) = short_length(self.rest, Extent::array(0), cx)?;
+        let (bytes, rest) = rest.split_at_checked(count * size)?;
+        self.rest = rest;
+        Some(Elements { bytes, count: count as u32, cx: cx.element().trusted() })
     }
 }

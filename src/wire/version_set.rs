@@ -9,19 +9,21 @@ use core::marker::PhantomData;
 /// That code makes all decisions about the version through these functions. Their results are constants wherever
 /// the versions of the set agree, so the compiler removes the other branches.
 pub trait VersionSet {
-    /// `false` for `AllVersions`, whose code reads the schema at run time on small targets.
-    const IS_PINNED: bool;
     /// The versions in the set.
     const VERSIONS: Versions;
     /// The flexibility of the versions, if it is the same for all of them.
     const FLEXIBLE: Option<bool>;
     /// `true` if the message may have gaps.
     const HAS_GAPS: bool = false;
+    /// `true` if the code only passes the fields that a capture does not keep. Like a `Decoder`, it then accepts any bytes as
+    /// a string. It also leaves known tagged fields to the `Decoder`, so that captures link no second way to skip those.
+    const IS_FOR_CAPTURE: bool = false;
 
     /// Returns `true` if the code for this set can handle `cx`. All other functions assume that it can.
     #[inline(always)]
     fn admits(cx: Context) -> bool {
-        Self::VERSIONS.contains(cx.version()) && Self::narrow(cx) == cx
+        let Versions { first, last } = Self::VERSIONS;
+        (first == last || Self::VERSIONS.contains(cx.version())) && Self::narrow(cx) == cx
     }
 
     /// Returns the context of a structure unchanged, but with constants for the parts that the set determines.
@@ -38,14 +40,12 @@ pub trait VersionSet {
     /// Returns `true` if the version of `cx` is one of `versions`.
     #[inline(always)]
     fn is_in(cx: Context, versions: Versions) -> bool {
-        if Self::IS_PINNED {
-            let Versions { first, last } = Self::VERSIONS;
-            if versions.first <= first && last <= versions.last {
-                return true;
-            }
-            if versions.last < first || last < versions.first {
-                return false;
-            }
+        let Versions { first, last } = Self::VERSIONS;
+        if versions.first <= first && last <= versions.last {
+            return true;
+        }
+        if versions.last < first || last < versions.first {
+            return false;
         }
         versions.contains(cx.version())
     }
@@ -57,13 +57,12 @@ pub trait VersionSet {
     }
 }
 
-/// The set for composed messages whose version is chosen at run time. Unlike the code for `AllVersions`, its code
-/// lets [`compose!`](crate::compose!) replace fields.
+/// The set for code that learns the version at run time.
+#[derive(Clone, Copy)]
 pub struct AnyVersion;
 
 impl VersionSet for AnyVersion {
-    const IS_PINNED: bool = true;
-    const VERSIONS: Versions = AllVersions::VERSIONS;
+    const VERSIONS: Versions = Versions { first: 0, last: u8::MAX };
     const FLEXIBLE: Option<bool> = None;
 }
 
@@ -74,18 +73,16 @@ impl VersionSet for AnyVersion {
 pub struct WithGaps<V>(PhantomData<V>);
 
 impl<V: VersionSet> VersionSet for WithGaps<V> {
-    const IS_PINNED: bool = V::IS_PINNED;
     const VERSIONS: Versions = V::VERSIONS;
     const FLEXIBLE: Option<bool> = V::FLEXIBLE;
     const HAS_GAPS: bool = true;
 }
 
-/// The set for code that learns the version at run time.
-#[derive(Clone, Copy)]
-pub(crate) struct AllVersions;
+/// The set for captures, which learn the version at run time.
+pub(crate) struct ForCapture;
 
-impl VersionSet for AllVersions {
-    const IS_PINNED: bool = false;
-    const VERSIONS: Versions = Versions { first: 0, last: u8::MAX };
+impl VersionSet for ForCapture {
+    const VERSIONS: Versions = AnyVersion::VERSIONS;
     const FLEXIBLE: Option<bool> = None;
+    const IS_FOR_CAPTURE: bool = true;
 }

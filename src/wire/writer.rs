@@ -9,10 +9,7 @@ mod gaps;
 
 pub(crate) use gaps::Place;
 
-use super::{
-    AllVersions, Context, CopyOne, Elements, Extent, Mode, Reader, VersionSet, copy_exact,
-    copy_short, varint,
-};
+use super::{Context, Extent, Mode, VersionSet, copy_exact, copy_short, varint};
 use crate::error::{Error, ErrorKind, Result};
 use crate::linear_time;
 use crate::schema::FieldId;
@@ -131,7 +128,9 @@ impl<'b> Writer<'b> {
         /// Writes the bytes of a number. They are passed in registers, which makes calls shorter than those of
         /// [`put`](Self::put).
         pub(crate) fn number<const N: usize>(&mut self, bytes: [u8; N]) {
-            self.put(&bytes);
+            if let Some(out) = self.run(N).first_chunk_mut() {
+                *out = bytes;
+            }
         }
     }
 
@@ -230,6 +229,9 @@ impl<'b> Writer<'b> {
 
     #[inline(never)]
     fn long_uvarint(&mut self, value: u32) {
+        if value < 0x80 {
+            return self.number([value as u8]);
+        }
         varint::with_bytes(value, |bytes| self.put(bytes));
     }
 
@@ -242,30 +244,6 @@ impl<'b> Writer<'b> {
         field: FieldId,
     ) {
         self.length::<V>(Extent::array(0), count, cx, field);
-    }
-
-    /// Writes the count of an array, or null if `count` is `None`. Then writes the elements in `encoded`, if
-    /// there are any. Elements from another version are re-encoded.
-    #[inline(never)]
-    pub(crate) fn array(
-        &mut self,
-        count: Option<usize>,
-        encoded: Option<(&Elements<'_>, Option<CopyOne>)>,
-        cx: Context,
-        field: FieldId,
-    ) {
-        self.count::<AllVersions>(count, cx, field);
-        let cx = cx.element();
-        match encoded {
-            Some((elements, Some(copy))) if elements.cx != cx.trusted() => {
-                let mut reader = Reader::new(elements.bytes);
-                for _ in 0..elements.count {
-                    copy(&mut reader, elements.cx, self, cx, field);
-                }
-            }
-            Some((elements, _)) => self.put(elements.bytes),
-            None => {}
-        }
     }
 
     tuned! {
@@ -300,7 +278,7 @@ impl<'b> Writer<'b> {
         cx: Context,
         field: FieldId,
     ) {
-        if V::IS_PINNED {
+        if V::FLEXIBLE.is_some() {
             self.checked_length(extent, length, cx, field);
         } else {
             self.any_length(extent, length, cx, field);
@@ -308,7 +286,7 @@ impl<'b> Writer<'b> {
     }
 
     tuned! {
-        /// The copy of [`length`](Self::length) that all code without pinned versions shares.
+        /// The copy of `length` that all code with both forms of lengths shares.
         fn any_length(&mut self, extent: Extent, length: Option<usize>, cx: Context, field: FieldId) {
             self.checked_length(extent, length, cx, field);
         }

@@ -59,7 +59,7 @@ fn values_that_the_version_cannot_hold_are_errors() {
 }
 
 #[test]
-fn decoded_arrays_stay_within_the_range() {
+fn decoded_arrays_are_encoded_in_any_version_but_iterated_only_in_the_range() {
     let topics = [MetadataRequestTopic { name: Some("a"), ..Default::default() }];
     let request = MetadataRequest { topics: Some(Array::Items(&topics)), ..Default::default() };
     let [v4, v9] = [4, 9].map(|version| written(64, |out| request.encode(version, out)).unwrap());
@@ -68,7 +68,7 @@ fn decoded_arrays_stay_within_the_range() {
     let pinned = METADATA.decode(&v4).unwrap();
     assert!(METADATA.iter(pinned.topics.unwrap()).unwrap().eq(topics));
     assert_eq!(written(64, |out| pinned.encode(4, out)).unwrap(), v4);
-    assert_eq!(pinned.encoded_len(9).unwrap_err().kind, unsupported);
+    assert_eq!(written(64, |out| pinned.encode(9, out)).unwrap(), v9);
 
     let general = MetadataRequest::decode(9, &v9).unwrap();
     assert_eq!(METADATA.iter(general.topics.unwrap()).err().unwrap().kind, unsupported);

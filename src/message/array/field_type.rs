@@ -1,12 +1,13 @@
 //! Reads and writes arrays.
 
-use super::{Array, EncodedArray, unsupported};
-use crate::message::{FieldType, Reading, Writing};
+use super::{Array, EncodedArray};
+use crate::error::ErrorKind;
+use crate::message::{FieldType, pass_elements};
 use crate::schema::{FieldId, FieldSchema, Kind, Type};
-use crate::tuning::SKIPS_BY_SCHEMA;
-use crate::wire::{
-    AllVersions, Context, CopyOne, Elements, Extent, PassOne, Reader, VersionSet, Writer,
-};
+use crate::wire::{AnyVersion, Context, ElementCode, Elements, Extent, Reader};
+use crate::wire::{VersionSet, Writer, after_numbers, short_length, split_length};
+use core::any::Any;
+use core::panic::RefUnwindSafe;
 
 impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
     const TYPE: Type = T::TYPE.array();
@@ -16,12 +17,7 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
 
     #[inline(always)]
     fn read<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self {
-        // Numbers are the same in all versions, so all messages can share their code.
-        if Self::IS_OF_NUMBERS {
-            Self::read_non_null::<AllVersions>(reader, cx, field)
-        } else {
-            Self::read_non_null::<V>(reader, cx, field)
-        }
+        Self::Encoded(Self::read_encoded::<V>(reader, cx.element(), field))
     }
 
     #[inline(always)]
@@ -30,10 +26,8 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
         cx: Context,
         field: FieldId,
     ) -> Option<Self> {
-        if let Some(array) = shortcut!(Self::read_short::<V>(reader, cx)) {
-            return Some(array);
-        }
-        reader.apart(|reader| Self::read_any::<V>(reader, cx, field))
+        let encoded = Self::read_encoded::<V>(reader, cx, field);
+        (!encoded.elements.cx.is_nullable()).then_some(Self::Encoded(encoded))
     }
 
     #[inline(always)]
@@ -53,35 +47,31 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
         {
             return;
         }
-        if const { !V::IS_PINNED || T::SIZE != 0 } {
+        if T::SIZE != 0 {
             return writer.apart(|writer| Self::write_any(this, writer, cx, field));
         }
         // Inlined, so that the constants in the caller's elements fold away.
         match this {
             Some(Self::Items(items)) => Self::write_counted::<V>(items, writer, cx, field),
-            Some(Self::Encoded(encoded)) => writer.apart(|writer| encoded.write(writer, cx, field)),
+            Some(Self::Encoded(encoded)) => {
+                writer.apart(|writer| Self::write_decoded::<V>(encoded, writer, cx, field))
+            }
             None => writer.count::<V>(None, cx, field),
         }
     }
 
     #[inline(always)]
-    fn read_next(fields: &mut Reading<'_, 'a>) -> Self {
-        Self::read_next_nullable(fields).unwrap_or(Self::EMPTY)
-    }
-
-    #[inline(always)]
-    fn read_next_nullable(fields: &mut Reading<'_, 'a>) -> Option<Self> {
-        if T::SIZE != 0 { Self::read_numbers(fields) } else { fields.array() }
-    }
-
-    #[inline(always)]
-    fn write_next(&self, fields: &mut Writing<'_, '_>) {
-        fields.array(Some(self));
-    }
-
-    #[inline(always)]
-    fn write_next_nullable(this: &Option<Self>, fields: &mut Writing<'_, '_>) {
-        fields.array(this.as_ref());
+    fn pass<V: VersionSet>(bytes: &[u8], cx: Context) -> Option<&[u8]> {
+        if T::SIZE == 0 {
+            return pass_array::<V, T>(bytes, cx);
+        }
+        // With only one form of lengths, the code for few numbers is hardly longer than a call.
+        if V::FLEXIBLE.is_some()
+            && let Some((count, rest)) = short_length(bytes, Extent::array(0), cx)
+        {
+            return rest.get(count * T::SIZE..);
+        }
+        after_numbers(bytes, cx, T::SIZE)
     }
 
     fn is(&self, other: &Self) -> bool {
@@ -98,115 +88,96 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
     /// `true` if all elements have the same size and any bytes of that size are valid.
     const IS_OF_NUMBERS: bool = T::SIZE != 0 && !matches!(T::TYPE.kind, Kind::Bool);
 
-    pub(in crate::message) const fn from_wire<V: VersionSet>(elements: Elements<'a>) -> Self {
-        let copy = if Self::IS_OF_NUMBERS {
+    /// Returns the functions for the elements, in the versions `V`.
+    const fn code<V: VersionSet>() -> ElementCode {
+        let read: Option<&(dyn Any + Send + Sync + RefUnwindSafe)> = if Self::IS_OF_NUMBERS {
             None
-        } else if const { T::TYPE.of.is_some() } {
-            Some(Self::copy_one::<V> as CopyOne)
         } else {
-            // Unlike structures, these elements also fit into other messages, with unrelated versions.
-            Some(Self::copy_one::<AllVersions> as CopyOne)
+            Some(const { &ReadOne::<T::With<'static>>(read_one::<V, T::With<'static>>) })
         };
-        Self::Encoded(EncodedArray { elements, copy })
+        let check = |reader: &mut Reader<'_>, cx, field| {
+            if !Self::IS_OF_NUMBERS {
+                T::With::read::<V>(reader, cx, field);
+            }
+        };
+        ElementCode {
+            pass: pass_elements::<V, T>,
+            check,
+            read,
+            kind: T::TYPE.kind,
+            size: T::SIZE as u8,
+        }
     }
 
-    /// Returns a function that checks an array element and skips it, or `None` if all elements have the same size
-    /// and need no check.
+    /// Reads an array. For null, and if the read fails, it is empty and has the context `cx`.
     #[inline(always)]
-    pub(in crate::message) const fn pass<V: VersionSet>() -> Option<PassOne<'a>> {
-        if Self::IS_OF_NUMBERS { None } else { Some(Self::pass_one::<V> as PassOne<'a>) }
-    }
-
-    /// Fast path: reads an array of numbers whose count fits in one byte.
-    #[inline(always)]
-    fn read_short<V: VersionSet>(reader: &mut Reader<'a>, cx: Context) -> Option<Self> {
-        if Self::IS_OF_NUMBERS {
-            Some(Self::from_wire::<V>(reader.short_array(T::SIZE, cx)?))
+    fn read_encoded<V: VersionSet>(
+        reader: &mut Reader<'a>,
+        cx: Context,
+        field: FieldId,
+    ) -> EncodedArray<'a> {
+        if !Self::IS_OF_NUMBERS {
+            EncodedArray::read(reader, const { &Self::code::<V>() }, cx, field)
+        } else if V::FLEXIBLE.is_some() {
+            Self::read_numbers(reader, cx, field)
         } else {
-            None
+            Self::read_any_numbers(reader, cx, field)
         }
     }
 
-    /// Reads each element once, to check it and to find the end of the array. Returns `None` for null, and if
-    /// the read fails.
-    #[inline(never)]
-    fn read_any<V: VersionSet>(
-        reader: &mut Reader<'a>,
-        cx: Context,
-        field: FieldId,
-    ) -> Option<Self> {
-        Self::read_elements::<V>(reader, cx, field)
+    tuned! {
+        /// The copy of `read_numbers` that all code with both forms of lengths shares.
+        fn read_any_numbers(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> EncodedArray<'a> {
+            Self::read_numbers(reader, cx, field)
+        }
     }
 
     #[inline(always)]
-    fn read_elements<V: VersionSet>(
-        reader: &mut Reader<'a>,
-        cx: Context,
-        field: FieldId,
-    ) -> Option<Self> {
-        reader
-            .elements(T::TYPE.kind, Self::pass::<V>(), V::narrow(cx), field)
-            .map(Self::from_wire::<V>)
-    }
-
-    tuned! {
-        /// Reads an array that cannot be null. It is empty if the read fails.
-        fn read_non_null<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self {
-            // Small code is in a function of its own already, and needs no second one.
-            let array = match shortcut!(Some(Self::read_nullable::<V>(reader, cx.element(), field))) {
-                Some(array) => array,
-                None => Self::read_short::<V>(reader, cx).or_else(|| Self::read_elements::<V>(reader, cx.element(), field)),
-            };
-            array.unwrap_or(Self::EMPTY)
+    fn read_numbers(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> EncodedArray<'a> {
+        match reader.short_array(T::SIZE, cx) {
+            Some(elements) => EncodedArray { elements, code: None },
+            None => reader.apart(|reader| Self::read_many_numbers(reader, cx, field)),
         }
     }
 
-    tuned! {
-        /// Reads the next field of a structure, which is an array with elements of fixed size. On small
-        /// targets, all structures share this function.
-        fn read_numbers(fields: &mut Reading<'_, 'a>) -> Option<Self> {
-            fields.array()
-        }
+    #[cold]
+    #[inline(never)]
+    fn read_many_numbers(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> EncodedArray<'a> {
+        EncodedArray::read(reader, const { &Self::code::<AnyVersion>() }, cx, field)
     }
 
-    /// Checks and skips an element.
-    // Each level of nesting passes its elements again, so the innermost ones matter most, and those often have only
-    // numbers. Skipping all others by their schema too would take less stack, but 2 KB more flash.
-    fn pass_one<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) {
-        if const {
-            SKIPS_BY_SCHEMA
-                && !V::IS_PINNED
-                && matches!(T::TYPE.of, Some(of) if of.has_only_numbers())
-        } && T::TYPE.of.and_then(|of| reader.skip_numbers(of, cx)).is_some()
-        {
-            return;
-        }
-        T::read::<V>(reader, cx, field);
-    }
-
-    /// Returns the caller's elements, or the decoded elements with the function that re-encodes them.
-    fn parts(this: Option<&Self>) -> (&'a [T], Option<(&Elements<'a>, Option<CopyOne>)>) {
-        match this {
-            Some(Self::Items(items)) => (items, None),
-            Some(Self::Encoded(encoded)) => (&[], Some((&encoded.elements, encoded.copy))),
-            None => (&[], None),
-        }
-    }
-
-    /// Writes an array or null. The elements are the caller's, or those of a decoded message.
+    /// Writes an array with elements of fixed size, or null.
     #[inline(never)]
     fn write_any(this: Option<&Self>, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
-        let (items, encoded) = Self::parts(this);
-        writer.array(this.map(Self::len), encoded, cx, field);
-        Self::write_items::<AllVersions>(items, writer, cx.element(), field);
+        match this {
+            Some(Self::Items(items)) => Self::write_counted::<AnyVersion>(items, writer, cx, field),
+            Some(Self::Encoded(encoded)) => {
+                Self::write_decoded::<AnyVersion>(encoded, writer, cx, field)
+            }
+            None => writer.count::<AnyVersion>(None, cx, field),
+        }
     }
 
-    /// Writes the next field of a structure, which is an array or null.
+    /// Writes the count and the elements of a decoded array, which it encodes again if their bytes could differ.
     #[inline(never)]
-    pub(in crate::message) fn write_field(this: Option<&Self>, fields: &mut Writing<'_, '_>) {
-        let (items, encoded) = Self::parts(this);
-        if let Some((writer, cx, field)) = fields.elements(this.map(Self::len), encoded) {
-            Self::write_items::<AllVersions>(items, writer, cx, field);
+    fn write_decoded<V: VersionSet>(
+        encoded: &EncodedArray<'_>,
+        writer: &mut Writer<'_>,
+        cx: Context,
+        field: FieldId,
+    ) {
+        let Some(read) = encoded.write(writer, cx, field) else { return };
+        if Self::IS_OF_NUMBERS {
+            return;
+        }
+        // `code` has stored this very type. Only its lifetime can have become shorter, and that is not part of the cast.
+        let Some(ReadOne(read)) = read.downcast_ref::<ReadOne<T::With<'static>>>() else {
+            return writer.fail(ErrorKind::Structure, field);
+        };
+        let Elements { bytes, count, cx: from } = encoded.elements;
+        let mut reader = Reader::new(bytes);
+        for _ in 0..count {
+            read(&mut reader, from, FieldId::NONE).write::<V>(writer, cx.element(), field);
         }
     }
 
@@ -256,37 +227,53 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
         }
         Some(())
     }
+}
 
-    /// Re-encodes an element for another version.
-    fn copy_one<V: VersionSet>(
-        reader: &mut Reader<'_>,
-        from: Context,
+impl<'a> EncodedArray<'a> {
+    tuned! {
+        fn read(reader: &mut Reader<'a>, code: &'static ElementCode, cx: Context, field: FieldId) -> Self {
+            let elements = reader.elements(code, cx, field);
+            Self { elements: elements.unwrap_or(Elements { bytes: &[], count: 0, cx }), code: Some(code) }
+        }
+    }
+
+    /// Writes the count. Also writes the elements if their bytes are right in `cx`, and otherwise returns their [`ReadOne`].
+    #[inline(never)]
+    fn write(
+        &self,
         writer: &mut Writer<'_>,
         cx: Context,
         field: FieldId,
-    ) {
-        if V::IS_PINNED && !V::admits(cx) {
-            return refuse_version(writer, cx, field);
+    ) -> Option<&'static dyn Any> {
+        writer.count::<AnyVersion>(Some(self.elements.count as usize), cx, field);
+        if let Some(read) = self.code.and_then(|code| code.read)
+            && self.elements.cx != cx.element().trusted()
+        {
+            return Some(read);
         }
-        T::With::read::<V>(reader, from, FieldId::NONE).write::<V>(writer, cx, field);
+        writer.put(self.elements.bytes);
+        None
     }
 }
 
-impl EncodedArray<'_> {
-    /// Writes the count and the elements.
-    #[inline(never)]
-    fn write(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
-        writer.array(
-            Some(self.elements.count as usize),
-            Some((&self.elements, self.copy)),
-            cx,
-            field,
-        );
-    }
+/// Returns the bytes after an array of `T`, or after null.
+#[inline(always)]
+fn pass_array<'a, 'i, V: VersionSet, T: FieldType<'a>>(
+    bytes: &'i [u8],
+    cx: Context,
+) -> Option<&'i [u8]> {
+    let (count, rest) = split_length(bytes, Extent::array(0), cx)?;
+    pass_elements::<V, T>(rest, count, cx)
 }
 
-#[cold]
-#[inline(never)]
-fn refuse_version(writer: &Writer<'_>, cx: Context, field: FieldId) {
-    writer.fail(unsupported(cx), field);
+/// The function that reads an element. A decoded array points to it and not to the code that writes, so that programs which
+/// only decode a message do not link its encoder.
+struct ReadOne<T: FieldType<'static>>(for<'b> fn(&mut Reader<'b>, Context, FieldId) -> T::With<'b>);
+
+fn read_one<'b, V: VersionSet, T: FieldType<'static>>(
+    reader: &mut Reader<'b>,
+    cx: Context,
+    field: FieldId,
+) -> T::With<'b> {
+    T::With::read::<V>(reader, cx, field)
 }

@@ -4,9 +4,8 @@ use super::{Array, EncodedArray, unsupported};
 use crate::error::{Error, Result};
 use crate::message::FieldType;
 use crate::schema::FieldId;
-use crate::wire::{AllVersions, Context, Elements, Reader, VersionSet};
+use crate::wire::{AnyVersion, Context, Elements, Reader, VersionSet};
 use core::marker::PhantomData;
-use core::slice;
 
 impl<'a, T: FieldType<'a>> Array<'a, T> {
     /// Iterates over the elements.
@@ -34,15 +33,11 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
 
     #[inline(always)]
     fn elements<V>(&self) -> Iter<'a, T, V> {
-        match self {
-            Self::Items(items) => Iter::Items(items.iter()),
-            Self::Encoded(EncodedArray { elements: Elements { bytes, count, cx }, .. }) => {
-                Iter::Encoded {
-                    reader: Reader::new(bytes),
-                    count: *count,
-                    cx: *cx,
-                    versions: PhantomData,
-                }
+        const NONE: Elements<'_> = Elements { bytes: &[], count: 0, cx: Context::NONE };
+        match *self {
+            Self::Items(items) => Iter { items, encoded: NONE, versions: PhantomData },
+            Self::Encoded(EncodedArray { elements, .. }) => {
+                Iter { items: &[], encoded: elements, versions: PhantomData }
             }
         }
     }
@@ -66,7 +61,7 @@ impl<'a, T: FieldType<'a>> IntoIterator for &Array<'a, T> {
 
 /// Iterates over the elements of an [`Array`].
 #[derive(Clone)]
-pub struct ArrayIter<'a, T>(Iter<'a, T, AllVersions>);
+pub struct ArrayIter<'a, T>(Iter<'a, T, AnyVersion>);
 
 impl<'a, T: FieldType<'a>> Iterator for ArrayIter<'a, T> {
     type Item = T;
@@ -74,11 +69,6 @@ impl<'a, T: FieldType<'a>> Iterator for ArrayIter<'a, T> {
     #[inline(always)]
     fn next(&mut self) -> Option<T> {
         self.0.next()
-    }
-
-    #[inline(always)]
-    fn fold<B, F: FnMut(B, T) -> B>(self, folded: B, f: F) -> B {
-        self.0.fold(folded, f)
     }
 
     fn size_hint(&self) -> (usize, Option<usize>) {
@@ -89,10 +79,12 @@ impl<'a, T: FieldType<'a>> Iterator for ArrayIter<'a, T> {
 impl<'a, T: FieldType<'a>> ExactSizeIterator for ArrayIter<'a, T> {}
 
 /// Iterates over elements with the code for the versions `V`.
+// One of the two fields is empty. With an enum, each step would test the variant first.
 #[derive(Clone)]
-enum Iter<'a, T, V> {
-    Items(slice::Iter<'a, T>),
-    Encoded { reader: Reader<'a>, count: u32, cx: Context, versions: PhantomData<V> },
+struct Iter<'a, T, V> {
+    items: &'a [T],
+    encoded: Elements<'a>,
+    versions: PhantomData<V>,
 }
 
 impl<'a, T: FieldType<'a>, V: VersionSet> Iterator for Iter<'a, T, V> {
@@ -100,32 +92,24 @@ impl<'a, T: FieldType<'a>, V: VersionSet> Iterator for Iter<'a, T, V> {
 
     #[inline(always)]
     fn next(&mut self) -> Option<T> {
-        match self {
-            Self::Items(items) => items.next().copied(),
-            Self::Encoded { reader, count, cx, .. } => {
-                *count = count.checked_sub(1)?;
-                Some(T::read::<V>(reader, V::narrow(*cx), FieldId::NONE))
-            }
+        let Elements { bytes, count, cx } = &mut self.encoded;
+        if let Some((number, rest)) = T::split(bytes) {
+            *bytes = rest;
+            return Some(number);
         }
-    }
-
-    fn fold<B, F: FnMut(B, T) -> B>(self, mut folded: B, mut f: F) -> B {
-        match self {
-            Self::Items(items) => items.copied().fold(folded, f),
-            Self::Encoded { mut reader, count, cx, .. } => {
-                for _ in 0..count {
-                    folded = f(folded, T::read::<V>(&mut reader, V::narrow(cx), FieldId::NONE));
-                }
-                folded
-            }
+        if T::SIZE != 0 || *count == 0 {
+            return self.items.split_off_first().copied();
         }
+        let mut reader = Reader::new(bytes);
+        let element = T::read::<V>(&mut reader, V::narrow(*cx), FieldId::NONE);
+        *bytes = reader.rest();
+        *count -= 1;
+        Some(element)
     }
 
     fn size_hint(&self) -> (usize, Option<usize>) {
-        let count = match self {
-            Self::Items(items) => items.len(),
-            Self::Encoded { count, .. } => *count as usize,
-        };
+        let Elements { bytes, count, .. } = self.encoded;
+        let count = self.items.len() + bytes.len().checked_div(T::SIZE).unwrap_or(count as usize);
         (count, Some(count))
     }
 }
