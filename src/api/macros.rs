@@ -28,4 +28,31 @@ macro_rules! define { ($public:ident, $($definition:tt)*) => {
     implement_debug! { $($definition)* }
     #[cfg(feature = "defmt")]
     implement_format! { $($definition)* }
+    #[cfg(all(test, feature = "all-apis", feature = "names", feature = "std"))]
+    implement_kept! { $($definition)* }
+} }
+
+/// Declares a capture with all fields of a structure, and its comparison with the struct.
+#[cfg(all(test, feature = "all-apis", feature = "names", feature = "std"))]
+macro_rules! implement_kept { (
+    $(#[$attribute:meta])*
+    pub struct $name:ident<$a:lifetime> {
+        $( $(#[doc = $doc:expr])* pub $field:ident: $ty:ty = $spec:expr ),* $(,)?
+    }
+) => {
+    #[allow(non_camel_case_types, unused, unused_lifetimes, unreachable_pub, reason = "types are named like their fields")]
+    const _: () = {
+        use $crate::api::tests::kept::Kept;
+
+        $( type $field<$a> = $ty; )*
+        $crate::capture! { pub struct All: $name { $( $field: <$field<'static> as Kept>::Container, )* } }
+
+        impl Kept for $name<'_> {
+            type Container = All;
+
+            fn equals(&self, kept: &All) -> bool {
+                true $( && Kept::equals(&self.$field, &kept.$field) )*
+            }
+        }
+    };
 } }
