@@ -1,23 +1,108 @@
 //! The cases. Each prepares a board, runs an image on it, and checks the result.
 
 use crate::board::Board;
+use crate::builds::Build;
 use crate::emulator::{Image, Profile};
 use crate::inputs::{self, machine_code};
-use crate::interface::{FIRST_TIMESTAMP, KEY, LARGE_VALUE, PASSWORD, READING, TOPIC, USER};
-use kafka_codec::Message;
-use kafka_codec::api::metadata::MetadataResponse;
+use crate::interface::{LARGE_VALUE, PASSWORD, READING, TOPIC, USER};
+use crate::samples::{Sample, old_metadata};
+use kafka_codec::api::produce::{
+    PartitionProduceData, ProduceRequest, ProduceResponse, TopicProduceData,
+};
+use kafka_codec::frame::{self, RequestHeader};
 use kafka_codec::record::{Compression, Record, RecordBatch, RecordHeader};
+use kafka_codec::{Message, Records};
 use kafka_codec_benches::samples;
 use kafka_sim::Mechanism;
 use std::{ops::Range, time::Duration};
 
+/// A measurement of an image.
+pub(crate) struct Case<'s> {
+    pub(crate) name: String,
+    pub(crate) image: String,
+    pub(crate) builds: Vec<Build>,
+    pub(crate) measure: Box<dyn Fn(&Image) -> Count + Sync + 's>,
+}
+
+/// Returns all cases, in the order of the table.
+pub(crate) fn all(samples: &[Sample]) -> Vec<Case<'_>> {
+    let mut cases = Vec::new();
+    for (name, image, measure) in PROGRAMS {
+        cases.push(Case::new(name, image, &Build::ALL, measure));
+    }
+    cases.push(Case::new("gateway/produce", "gateway", &[Build::M4], gateway));
+    for sample in samples {
+        // Each image takes seconds to build, so only the readers of one message run in all builds.
+        let is_metadata = sample.name == "metadata";
+        let reading: &[Build] = if is_metadata { &Build::ALL } else { &[Build::M4] };
+        let mut add = |ways: &'static [Way], builds| {
+            for (way, measure) in ways {
+                let name = format!("{}/{way}", sample.name);
+                let image = image_of(&sample.name, way);
+                cases.push(Case::new(&name, &image, builds, |image| measure(image, sample)));
+            }
+        };
+        if is_metadata {
+            add(READING_METADATA, reading);
+        }
+        add(READING_WAYS, reading);
+        add(WRITING_WAYS, &[Build::M4]);
+    }
+    cases
+}
+
+impl<'s> Case<'s> {
+    fn new(
+        name: &str,
+        image: &str,
+        builds: &[Build],
+        measure: impl Fn(&Image) -> Count + Sync + 's,
+    ) -> Self {
+        Self {
+            name: name.into(),
+            image: image.into(),
+            builds: builds.into(),
+            measure: Box::new(measure),
+        }
+    }
+}
+
+/// The name of a way to read or write any message, and the function that measures it.
+type Way = (&'static str, fn(&Image, &Sample) -> Count);
+
+const READING_WAYS: &[Way] = &[
+    ("structs", structs),
+    ("capture", |image, sample| {
+        expect_output(image, Board::new(&sample.body), &sample.value.sum_of(sample.captured), 1)
+    }),
+    ("events", |image, sample| read(image, &sample.body, sample)),
+    ("postcard", |image, sample| read(image, &sample.value.postcard(), sample)),
+    ("minicbor", |image, sample| read(image, &sample.value.cbor(), sample)),
+    ("minicbor-tokens", |image, sample| read(image, &sample.value.cbor(), sample)),
+];
+const READING_METADATA: &[Way] = &[
+    ("pinned", |image, sample| read(image, &sample.body, sample)),
+    ("structs-v8", |image, _| structs(image, &old_metadata())),
+];
+const WRITING_WAYS: &[Way] = &[("encode", write), ("compose", write), ("by-hand", write)];
+
+/// Returns the name of the image for a message and a way.
+fn image_of(message: &str, way: &str) -> String {
+    match way {
+        // The tokenizer knows no schema, so one image reads all messages.
+        "minicbor-tokens" => "minicbor_tokens".into(),
+        "structs-v8" => image_of(message, "structs"),
+        _ => format!("{message}_{way}").replace('-', "_"),
+    }
+}
+
 /// The name of a case, the name of its image, and the function that measures it.
-type Case = (&'static str, &'static str, fn(&Image) -> Count);
+type Program = (&'static str, &'static str, fn(&Image) -> Count);
 
 /// The image that downloads with an unpacker.
 const UNPACKING: &str = "call_download_compressed";
 
-pub(crate) const CASES: &[Case] = &[
+const PROGRAMS: &[Program] = &[
     ("known-loop", "known_loop", known_loop),
     // The cost of a wake depends on how full the store's pages are, so this averages a whole round of them.
     ("wake/plain", "wake_plain", |image| wakes(image, 1..27)),
@@ -49,14 +134,6 @@ pub(crate) const CASES: &[Case] = &[
     }),
     ("produce/1", "produce_request", |image| produce(image, 1)),
     ("produce/50", "produce_request", |image| produce(image, 50)),
-    ("metadata/structs", "structs", |image| structs(image, 12)),
-    ("metadata/structs-v8", "structs", |image| structs(image, 8)),
-    ("metadata/pinned", "pinned", |image| metadata(image, |from| samples::bytes(from, 12))),
-    ("metadata/events", "events", |image| metadata(image, |from| samples::bytes(from, 12))),
-    ("metadata/capture-leaders", "capture", capture),
-    ("metadata/postcard", "postcard", |image| metadata(image, inputs::postcard)),
-    ("metadata/minicbor", "minicbor", |image| metadata(image, inputs::cbor)),
-    ("metadata/minicbor-tokens", "minicbor_tokens", |image| metadata(image, inputs::cbor)),
 ];
 
 /// The instructions for some units of work, such as bytes or wakes.
@@ -136,38 +213,51 @@ fn download(image: &Image, value: &[u8], compression: Compression) -> Count {
 /// Fetches 100 readings through a buffer of `incoming` bytes.
 fn fetch(image: &Image, headers: &[RecordHeader<'_>], per_batch: usize, incoming: usize) -> Count {
     const RECORDS: usize = 100;
-    let records = Vec::from_iter((0..per_batch as i64).map(|index| Record {
-        timestamp: FIRST_TIMESTAMP + index * 1_000,
-        key: Some(KEY),
-        value: Some(READING),
-        headers: headers.into(),
-        ..Record::default()
-    }));
-    let mut board = with_batches(&inputs::batch(&records, Compression::None), RECORDS / per_batch);
+    let mut board = with_batches(&inputs::readings(per_batch, headers), RECORDS / per_batch);
     board.ram = vec![0; incoming];
     expect_output(image, board, &READING.repeat(RECORDS), RECORDS)
 }
 
-fn expect_sum(image: &Image, input: &[u8], response: &MetadataResponse<'_>) -> Count {
-    let sum = crate::sum_metadata!(response, |array| array.iter());
-    expect_output(image, Board::new(input), &sum.0.to_le_bytes(), 1)
+/// Passes a request with one small record to the broker, and its response back.
+fn gateway(image: &Image) -> Count {
+    /// The newest version of Produce that passes a filter.
+    const VERSION: i16 = 12;
+    let batch = inputs::readings(1, &[]);
+    let partitions =
+        [PartitionProduceData { records: Some(Records(&batch)), ..Default::default() }];
+    let topics = [TopicProduceData {
+        name: TOPIC,
+        partition_data: (&partitions).into(),
+        ..Default::default()
+    }];
+    let header = RequestHeader::of(&ProduceRequest::SCHEMA, VERSION, 1, Some(USER));
+    let mut buffer = [0; 256];
+    let request =
+        frame::encode_request(&header, &ProduceRequest::new((&topics).into()), &mut buffer)
+            .unwrap();
+
+    let mut board = Board::new(request);
+    board.flash = request.to_vec();
+    image.run(&mut board);
+    assert_eq!(board.cluster.values(TOPIC, 0), [READING]);
+    // The frame's size, the correlation ID and no tagged fields precede the body.
+    let size = board.output.len() as u32 - 4;
+    let header = [&size.to_be_bytes()[..], &header.correlation_id.to_be_bytes(), &[0]].concat();
+    let body = board.output.strip_prefix(&header[..]).expect("the header is right");
+    let response = ProduceResponse::decode(VERSION, body).unwrap();
+    assert_eq!(response.only().map(|partition| partition.base_offset), Ok(0));
+    Count { profile: board.profile, units: 1 }
 }
 
-fn metadata(image: &Image, encode: fn(&MetadataResponse<'static>) -> Vec<u8>) -> Count {
-    let response = samples::metadata(10);
-    expect_sum(image, &encode(&response), &response)
+/// Runs an image that reads all values of the sample from `input`.
+fn read(image: &Image, input: &[u8], sample: &Sample) -> Count {
+    expect_output(image, Board::new(input), &sample.value.sum(), 1)
 }
 
-fn structs(image: &Image, version: i16) -> Count {
-    let body = samples::bytes(&samples::metadata(10), version);
-    // Older versions lack some of the sample's fields.
-    let response = MetadataResponse::decode(version, &body).unwrap();
-    expect_sum(image, &[&body[..], &[version as u8]].concat(), &response)
+fn structs(image: &Image, sample: &Sample) -> Count {
+    read(image, &[&sample.body[..], &[sample.version as u8]].concat(), sample)
 }
 
-fn capture(image: &Image) -> Count {
-    let response = samples::metadata(10);
-    let partitions = response.topics.iter().flat_map(|topic| topic.partitions);
-    let sum: i32 = partitions.map(|partition| partition.leader_id).sum();
-    expect_output(image, Board::new(&samples::bytes(&response, 12)), &sum.to_le_bytes(), 1)
+fn write(image: &Image, sample: &Sample) -> Count {
+    expect_output(image, Board::new(&sample.value.loader_input()), &sample.body, 1)
 }

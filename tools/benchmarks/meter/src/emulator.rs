@@ -42,10 +42,11 @@ impl Image {
         Self { elf, model }
     }
 
-    /// Returns the size of the code and constants in bytes.
+    /// Returns the size of the code and constants in bytes, without the code that only loads a program's data.
     pub(crate) fn flash(&self) -> u64 {
         let elf = object::File::parse(&*self.elf).expect("the image is an ELF file");
         let sections = elf.sections().filter(|section| section.address() != 0);
+        let sections = sections.filter(|section| section.name() != Ok(".setup"));
         sections.filter_map(|section| section.file_range()).map(|(_, size)| size).sum()
     }
 

@@ -1,12 +1,11 @@
 //! The data that the images read.
 
+use crate::interface::{FIRST_TIMESTAMP, KEY, READING};
 use fastrand::Rng;
-use kafka_codec::api::metadata::{
-    MetadataResponse, MetadataResponsePartition, MetadataResponseTopic,
+use kafka_codec::record::{
+    BatchOptions, Compress, Compression, Record, RecordBatch, RecordHeader, encode_batch,
 };
-use kafka_codec::record::{BatchOptions, Compress, Compression, Record, RecordBatch, encode_batch};
 use lz4_flex::frame::{BlockSize, FrameEncoder, FrameInfo};
-use minicbor::bytes::ByteVec;
 use std::io::Write;
 
 /// Returns `len` bytes that imitate machine code: common instructions, rare ones, and short repeated runs. The images
@@ -26,6 +25,18 @@ pub(crate) fn machine_code(len: usize) -> Vec<u8> {
         }
     }
     words.iter().flat_map(|word| word.to_le_bytes()).take(len).collect()
+}
+
+/// Returns a batch of `count` small records with these headers.
+pub(crate) fn readings(count: usize, headers: &[RecordHeader<'_>]) -> Vec<u8> {
+    let records = Vec::from_iter((0..count as i64).map(|index| Record {
+        timestamp: FIRST_TIMESTAMP + index * 1_000,
+        key: Some(KEY),
+        value: Some(READING),
+        headers: headers.into(),
+        ..Record::default()
+    }));
+    batch(&records, Compression::None)
 }
 
 /// Returns a batch of these records.
@@ -63,41 +74,4 @@ impl Compress for Stock {
         };
         Ok(room - rest.len())
     }
-}
-
-type Metadata<'a, Id> = (i32, Vec<Broker<'a>>, &'a str, i32, Vec<Topic<'a, Id>>);
-type Broker<'a> = (i32, &'a str, i32, &'a str);
-type Topic<'a, Id> = (i16, &'a str, Id, bool, Vec<Partition>, i32);
-type Partition = (i16, i32, i32, i32, Vec<i32>, Vec<i32>, Vec<i32>);
-
-/// Returns the values of a response in postcard's format.
-pub(crate) fn postcard(response: &MetadataResponse<'_>) -> Vec<u8> {
-    postcard::to_allocvec(&metadata::<Vec<u8>>(response)).unwrap()
-}
-
-/// Returns the values of a response as CBOR.
-pub(crate) fn cbor(response: &MetadataResponse<'_>) -> Vec<u8> {
-    minicbor::to_vec(metadata::<ByteVec>(response)).unwrap()
-}
-
-fn metadata<'a, Id: From<Vec<u8>>>(from: &MetadataResponse<'a>) -> Metadata<'a, Id> {
-    let brokers = from
-        .brokers
-        .iter()
-        .map(|broker| (broker.node_id, broker.host, broker.port, broker.rack.unwrap()));
-    let topics = from.topics.iter().map(topic).collect();
-    (from.throttle_time_ms, brokers.collect(), from.cluster_id.unwrap(), from.controller_id, topics)
-}
-
-fn topic<Id: From<Vec<u8>>>(from: MetadataResponseTopic<'_>) -> Topic<'_, Id> {
-    let id = from.topic_id.0.to_vec().into();
-    let partitions = from.partitions.iter().map(partition).collect();
-    let operations = from.topic_authorized_operations;
-    (from.error_code, from.name.unwrap(), id, from.is_internal, partitions, operations)
-}
-
-fn partition(from: MetadataResponsePartition<'_>) -> Partition {
-    let lists = [from.replica_nodes, from.isr_nodes, from.offline_replicas];
-    let [all, isr, offline] = lists.map(|list| list.iter().collect());
-    (from.error_code, from.partition_index, from.leader_id, from.leader_epoch, all, isr, offline)
 }

@@ -18,6 +18,8 @@ pub const READING: &[u8; 20] = b"{\"temperature\":20.5}";
 pub const LARGE_VALUE: usize = 1 << 17;
 /// The size of the sensor's flash in bytes.
 pub const FLASH: usize = 0x4000;
+/// The number of bytes at the start of a writing program's input, which are for its arrays and its output.
+pub const FREE_MEMORY: usize = 0x8000;
 
 /// The services of the meter. An image runs `svc` with one of these in `r0`, the address and the length of a slice in `r1` and
 /// `r2`, and a number in `r3`. The result is in `r0`.
@@ -63,50 +65,4 @@ impl Sum {
         self.number(bytes.as_ref().len() as i32);
         self.number(bytes.as_ref().last().map_or(0, |last| *last));
     }
-}
-
-/// Sums all fields of a Metadata response. `$elements` iterates over `$array`.
-#[macro_export]
-macro_rules! sum_metadata {
-    ($metadata:expr, |$array:ident| $elements:expr) => {{
-        macro_rules! each {
-            ($field:expr) => {{
-                let $array = &$field;
-                $elements
-            }};
-        }
-        let (metadata, mut sum) = (&$metadata, $crate::interface::Sum::default());
-        sum.number(metadata.throttle_time_ms);
-        for broker in each!(metadata.brokers) {
-            sum.number(broker.node_id);
-            sum.bytes(&broker.host);
-            sum.number(broker.port);
-            broker.rack.iter().for_each(|rack| sum.bytes(rack));
-        }
-        metadata.cluster_id.iter().for_each(|id| sum.bytes(id));
-        sum.number(metadata.controller_id);
-        for topic in each!(metadata.topics) {
-            sum.number(topic.error_code);
-            topic.name.iter().for_each(|name| sum.bytes(name));
-            sum.bytes(topic.topic_id.0);
-            sum.number(topic.is_internal);
-            for partition in each!(topic.partitions) {
-                sum.number(partition.error_code);
-                sum.number(partition.partition_index);
-                sum.number(partition.leader_id);
-                sum.number(partition.leader_epoch);
-                for node in each!(partition.replica_nodes) {
-                    sum.number(node);
-                }
-                for node in each!(partition.isr_nodes) {
-                    sum.number(node);
-                }
-                for node in each!(partition.offline_replicas) {
-                    sum.number(node);
-                }
-            }
-            sum.number(topic.topic_authorized_operations);
-        }
-        sum
-    }};
 }

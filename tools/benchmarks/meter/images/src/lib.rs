@@ -4,8 +4,15 @@
 
 mod drivers;
 pub mod interface;
+mod loader;
+mod messages;
+mod reading;
+mod writer;
+mod writing;
 
 pub use drivers::{Flash, Socket};
+pub use loader::Loader;
+pub use writer::Writer;
 
 use interface::{Sum, call};
 use kafka_codec::{Connection, session::io};

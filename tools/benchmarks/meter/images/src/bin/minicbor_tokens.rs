@@ -1,4 +1,4 @@
-//! Reads the values of a Metadata response with minicbor's tokenizer, which is its counterpart to events.
+//! Reads the values of any message with minicbor's tokenizer, which is its counterpart to events.
 #![no_std]
 #![no_main]
 
@@ -12,6 +12,10 @@ board::entry!(|input| board::count_sum(|| {
             Token::Bool(value) => sum.number(value),
             Token::U8(value) => sum.number(value),
             Token::U16(value) => sum.number(value),
+            Token::U32(value) => sum.number(value as i32),
+            Token::U64(value) => sum.number(value as i32),
+            Token::I8(value) => sum.number(value),
+            Token::I16(value) => sum.number(value),
             Token::I32(value) => sum.number(value),
             Token::I64(value) => sum.number(value as i32),
             Token::Bytes(bytes) => sum.bytes(bytes),

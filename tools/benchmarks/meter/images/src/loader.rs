@@ -1,0 +1,63 @@
+//! Loads the data that a program writes. The data comes from the input, so that the compiler cannot know it.
+
+use crate::interface::FREE_MEMORY;
+use core::mem::MaybeUninit;
+
+/// Reads the values of a message. Each number and each length takes eight bytes.
+///
+/// The methods are always inlined, so that their code is in the caller's section.
+pub struct Loader {
+    values: &'static [u8],
+    free: &'static mut [u8],
+}
+
+impl Loader {
+    /// Returns a loader for an input that has the values after [`FREE_MEMORY`] bytes.
+    #[inline(always)]
+    pub fn new(input: &'static mut [u8]) -> Option<Self> {
+        let (free, values) = input.split_at_mut_checked(FREE_MEMORY)?;
+        Some(Self { values, free })
+    }
+
+    /// Reads a number.
+    #[inline(always)]
+    pub fn number(&mut self) -> Option<i64> {
+        let (bytes, rest) = self.values.split_first_chunk()?;
+        self.values = rest;
+        Some(i64::from_le_bytes(*bytes))
+    }
+
+    /// Reads bytes with their length.
+    #[inline(always)]
+    pub fn bytes(&mut self) -> Option<&'static [u8]> {
+        let len = self.number()? as usize;
+        let (bytes, rest) = self.values.split_at_checked(len)?;
+        self.values = rest;
+        Some(bytes)
+    }
+
+    /// Reads a string with its length.
+    #[inline(always)]
+    pub fn string(&mut self) -> Option<&'static str> {
+        // SAFETY: The meter passes the bytes of a `str`. A check would add code that no writer needs.
+        Some(unsafe { str::from_utf8_unchecked(self.bytes()?) })
+    }
+
+    /// Reads the length of an array, and allocates its elements.
+    #[inline(always)]
+    pub fn array<T>(&mut self) -> Option<&'static mut [MaybeUninit<T>]> {
+        let len = self.number()? as usize;
+        let size = len * size_of::<T>() + align_of::<T>();
+        let (memory, rest) = core::mem::take(&mut self.free).split_at_mut_checked(size)?;
+        self.free = rest;
+        // SAFETY: Any bytes are a valid `MaybeUninit`, and nothing reads the memory as bytes again.
+        let (_, slots, _) = unsafe { memory.align_to_mut() };
+        slots.get_mut(..len)
+    }
+
+    /// Returns the memory that the arrays have left.
+    #[inline(always)]
+    pub fn into_free_memory(self) -> &'static mut [u8] {
+        self.free
+    }
+}
