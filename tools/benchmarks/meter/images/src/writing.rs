@@ -116,6 +116,7 @@ macro_rules! count_writing {
         // The meter does not count this section as flash.
         #[unsafe(link_section = ".setup")]
         #[inline(never)]
+        #[allow(clippy::needless_update, reason = "only the structs of the codec have further fields")]
         fn load(input: &'static mut [u8]) -> Option<($type, &'static mut [u8])> {
             let mut from = $crate::Loader::new(input)?;
             let data = $crate::count_writing!(@load from; $name $fields);
