@@ -280,10 +280,9 @@ part_drift() {
 
 # The instructions of the benchmarks stay within their budgets.
 part_budgets() {
-    cargo build -q --release -p kafka-codec-benches
-    "$CARGO_TARGET_DIR/release/kafka-codec-benches" --check
+    cargo benches --check
     # Fails if hostile records take more for each byte the more there are.
-    "$CARGO_TARGET_DIR/release/kafka-codec-benches" --growth --instructions hostile >/dev/null
+    cargo benches --growth --instructions hostile >/dev/null
     # Events, captures and the gateway again, compiled as for a microcontroller.
     tools/benchmarks/codec/small --check /walk /skip /capture- gateway-
 }

@@ -5,9 +5,9 @@
 set -eu
 cd "$(dirname "$0")/../../.."
 # Incremental builds inline other functions, so their counts differ.
-CARGO_INCREMENTAL=0 cargo build -q --release -p kafka-codec-benches
+CARGO_INCREMENTAL=0 cargo build -q --profile benches -p kafka-codec-benches
 target=$(cargo metadata --format-version 1 --no-deps | sed 's/.*"target_directory":"\([^"]*\)".*/\1/')
-program=$target/release/kafka-codec-benches
+program=$target/benches/kafka-codec-benches
 if [ "${1-}" = --profile ]; then
     shift
     out=$(mktemp)

@@ -13,8 +13,8 @@ const PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/budgets.toml");
 
 const HEAD: &str = "\
 # Instructions that one call of each job may take, with a tolerance of 3 %.
-# cargo run --release -p kafka-codec-benches -- --check           compares new results with them
-# cargo run --release -p kafka-codec-benches -- --write-budgets   replaces them with new results
+# cargo benches --check           compares new results with them
+# cargo benches --write-budgets   replaces them with new results
 ";
 
 /// Compares the results with the budgets, and prints the differences. Returns `true` if there are
