@@ -1,5 +1,8 @@
 //! The cases to measure: some work on a message by some codec.
 
+use crate::samples::WHOLE_FETCHES;
+use crate::shapes;
+
 /// A case to measure.
 pub struct Case {
     /// The message, as in the name of the case, such as `metadata`.
@@ -26,6 +29,14 @@ impl Case {
     /// Returns the name, such as `metadata/visit/kafka-codec`.
     pub fn name(&self) -> String {
         format!("{}/{}", self.job(), self.codec)
+    }
+
+    /// Returns `true` if the case decodes, visits or encodes a message, without reading its records and without a pinned
+    /// version.
+    pub fn is_message_job(&self) -> bool {
+        // Batches and the Fetch responses of 1 MB are visited with their records.
+        let has_records = shapes::is_name(self.message) || WHOLE_FETCHES.contains(&self.message);
+        [DECODE, VISIT, ENCODE].contains(&self.work) && !has_records
     }
 }
 

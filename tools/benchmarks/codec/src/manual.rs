@@ -1,19 +1,22 @@
 //! Prints the comparisons with the peers as `docs/performance.md` shows them. Rows whose cases were not measured are
 //! left out.
 
-use crate::Measured;
-use crate::case::{BUILD, COMPRESS, DECODE, DECOMPRESS, ENCODE, VISIT};
-use crate::ours::CODEC;
+use crate::case::{BUILD, COMPRESS, DECOMPRESS, ENCODE, VISIT};
+use crate::comparison::Comparison;
 use crate::samples::{CONTENTS, LARGE_BATCH, USUAL_BATCH, compression_name};
-use crate::table::{jobs, time};
+use crate::table::time;
+use crate::{Measured, headline};
 
 /// The rows of the table of messages: their text, message and work.
-const MESSAGES: [(&str, &str, &str); 7] = [
+const MESSAGES: [(&str, &str, &str); 10] = [
     ("Read a Metadata response of 2,654 bytes", "metadata", VISIT),
     ("Write it", "metadata", ENCODE),
     ("Read a Produce request with one record", "produce", VISIT),
     ("Write it", "produce", ENCODE),
     ("Write one around an encoded batch of 111 KB", "produce-1000", ENCODE),
+    ("Read a Produce request with batches for 12 partitions", "produce-many", VISIT),
+    ("Read a ConsumerGroupDescribe response for 4 members", "consumer-describe", VISIT),
+    ("Write an OffsetCommit request for 12 partitions", "offset-commit", ENCODE),
     ("Read a Fetch response of 1 MB, with its records and checksums", "fetch-1000", VISIT),
     ("Write a batch of 100 records with values of 100 bytes", "key-0h-near-100b-x100", BUILD),
 ];
@@ -26,28 +29,12 @@ const FORMATS: [(&str, &str); 4] = [
     ("Zstandard beside the C library", "zstd"),
 ];
 
-/// Prints the range and the median of the ratios, the table of messages, and that of compression.
+/// Prints the headline, the table of messages, and that of compression.
 pub(crate) fn print(results: &[Measured]) {
-    let comparisons: Vec<_> = jobs(results).into_iter().filter_map(Comparison::new).collect();
-    headline(&comparisons);
+    headline::print(results);
+    let comparisons = Comparison::all(results);
     messages(&comparisons);
     compression(&comparisons);
-}
-
-fn headline(comparisons: &[Comparison<'_>]) {
-    let is_kafka = |comparison: &&Comparison<'_>| {
-        let work = comparison.ours.case.work;
-        [DECODE, VISIT, ENCODE, BUILD].contains(&work.trim_end_matches("-pinned"))
-    };
-    let mut ratios: Vec<_> =
-        comparisons.iter().filter(is_kafka).filter_map(Comparison::time).collect();
-    ratios.sort_by(f64::total_cmp);
-    let (Some(lowest), Some(highest)) = (ratios.first(), ratios.last()) else { return };
-    let count = ratios.len();
-    let median = f64::midpoint(ratios[(count - 1) / 2], ratios[count / 2]);
-    println!(
-        "Over {count} cases, the codec takes **{lowest:.2} to {highest:.2} of their time, with a median of {median:.2}**.\n"
-    );
 }
 
 fn messages(comparisons: &[Comparison<'_>]) {
@@ -98,31 +85,4 @@ fn find<'c, 'm>(
     work: &str,
 ) -> Option<&'c Comparison<'m>> {
     comparisons.iter().find(|one| one.ours.case.message == message && one.ours.case.work == work)
-}
-
-/// The results of this codec and of its peers for one job.
-struct Comparison<'m> {
-    ours: &'m Measured,
-    peers: Vec<&'m Measured>,
-}
-
-impl<'m> Comparison<'m> {
-    fn new(mut job: Vec<&'m Measured>) -> Option<Self> {
-        let ours = job.remove(job.iter().position(|one| one.case.codec == CODEC)?);
-        Some(Self { ours, peers: job })
-    }
-
-    fn time(&self) -> Option<f64> {
-        self.ratio(|one| one.nanoseconds)
-    }
-
-    fn instructions(&self) -> Option<f64> {
-        self.ratio(|one| Some(one.instructions as f64))
-    }
-
-    /// Returns the figure of this codec divided by the lowest of the peers, or `None` if there is no peer.
-    fn ratio(&self, figure: fn(&Measured) -> Option<f64>) -> Option<f64> {
-        let best = self.peers.iter().filter_map(|peer| figure(peer)).min_by(f64::total_cmp)?;
-        Some(figure(self.ours)? / best)
-    }
 }

@@ -12,6 +12,7 @@ mod pinned;
 mod records;
 mod streams;
 mod tokens;
+mod traffic;
 mod transcode;
 
 use crate::case::{Case, Cases, DECODE, ENCODE, VISIT};
@@ -37,15 +38,14 @@ pub fn cases(batches: &[Sample]) -> Vec<Case> {
     typed(all, "api-versions", samples::API_VERSIONS, body, |body| visit_api_versions!(body));
     for (message, records) in [("produce", 1), ("produce-1000", 1_000)] {
         let body = samples::produce(samples::batch(0, records, 100));
-        typed(all, message, samples::PRODUCE, body, |body| {
-            visit_produce!(body, |records: &Option<Records<'_>>| records.map_or(0, |r| r.0.len()))
-        });
+        typed(all, message, samples::PRODUCE, body, |body| visit_produce!(body, length));
     }
     let body = samples::find_coordinator();
     let version = samples::FIND_COORDINATOR;
     typed(all, "find-coordinator", version, body, |body| visit_find_coordinator!(body));
     let body = samples::subscription();
     typed(all, "subscription", samples::SUBSCRIPTION, body, |body| visit_subscription!(body));
+    traffic::add(all);
     pinned::add(all);
     let (version, bytes) = samples::encoded("metadata-v8");
     let mut old = Cases { all, codec: CODEC, message: "metadata-v8", size: bytes.len() };
@@ -76,7 +76,7 @@ pub fn growth() -> Vec<Case> {
     cases
 }
 
-/// Adds the cases that every message has: decoding, encoding, and events.
+/// Adds the cases of a message as structs and as events.
 fn typed<B: Message<'static> + 'static>(
     all: &mut Vec<Case>,
     message: &'static str,
@@ -84,6 +84,18 @@ fn typed<B: Message<'static> + 'static>(
     body: B,
     visit: fn(&B) -> u64,
 ) {
+    let bytes = structs(all, message, version, body, visit);
+    events::add::<B>(&mut Cases { all, codec: CODEC, message, size: bytes.len() }, version, bytes);
+}
+
+/// Adds the cases that every message has: decoding, visiting and encoding. Returns the bytes of the message.
+fn structs<B: Message<'static> + 'static>(
+    all: &mut Vec<Case>,
+    message: &'static str,
+    version: i16,
+    body: B,
+    visit: fn(&B) -> u64,
+) -> &'static [u8] {
     let bytes: &'static [u8] = samples::bytes(&body, version).leak();
     let mut buffer = vec![0_u8; bytes.len()];
     let mut cases = Cases { all, codec: CODEC, message, size: bytes.len() };
@@ -99,5 +111,9 @@ fn typed<B: Message<'static> + 'static>(
         let len = black_box(&body).encode(version, black_box(&mut buffer));
         len.map_or(0, |len| len as u64)
     });
-    events::add::<B>(&mut cases, version, bytes);
+    bytes
+}
+
+fn length(records: &Option<Records<'_>>) -> usize {
+    records.map_or(0, |records| records.0.len())
 }

@@ -1,8 +1,8 @@
 //! The messages to measure, as values of this codec and as bytes. Setup is not measured, so it may
 //! allocate and leak memory.
 
-use crate::contents;
 use crate::shapes::Shape;
+use crate::{contents, traffic};
 use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
 use kafka_codec::api::data::consumer_protocol_subscription::{
     ConsumerProtocolSubscription, TopicPartition,
@@ -29,6 +29,9 @@ pub const FIND_COORDINATOR: i16 = 4;
 /// The version of the ConsumerProtocolSubscription.
 pub const SUBSCRIPTION: i16 = 3;
 
+/// The names of the Fetch responses of 1 MB, whose cases also read the records.
+pub const WHOLE_FETCHES: [&str; 2] = ["fetch-100", "fetch-1000"];
+
 /// Returns the version and the bytes of a message. `message` is its name in the cases, such as
 /// `metadata`.
 ///
@@ -47,7 +50,7 @@ pub fn encoded(message: &str) -> (i16, &'static [u8]) {
         "subscription" => (SUBSCRIPTION, bytes(&subscription(), SUBSCRIPTION)),
         "fetch-100" => (FETCH, bytes(&fetch(100), FETCH)),
         "fetch-1000" => (FETCH, bytes(&fetch(1_000), FETCH)),
-        _ => panic!("no message is called {message}"),
+        _ => traffic::encoded(message).unwrap_or_else(|| panic!("no message is called {message}")),
     };
     (version, bytes.leak())
 }
@@ -119,11 +122,11 @@ pub fn bytes<'a>(body: &impl Message<'a>, version: i16) -> Vec<u8> {
     buffer
 }
 
-fn leak<T>(items: impl IntoIterator<Item = T>) -> &'static [T] {
+pub(crate) fn leak<T>(items: impl IntoIterator<Item = T>) -> &'static [T] {
     Vec::leak(items.into_iter().collect())
 }
 
-fn text(text: String) -> &'static str {
+pub(crate) fn text(text: String) -> &'static str {
     text.leak()
 }
 

@@ -78,6 +78,11 @@ pub fn named(text: &str) -> Vec<Sample> {
     shapes.into_iter().map(Shape::sample).collect()
 }
 
+/// Returns `true` if `message` is the name of a shape.
+pub(crate) fn is_name(message: &str) -> bool {
+    message.starts_with("key-") || message.starts_with("no-key-")
+}
+
 /// Returns the number of records in a batch that a codec has built, or 0 if it is not complete. The sizes of
 /// batches differ, since not all codecs choose the first timestamp as the base of the others.
 pub fn record_count(batch: &[u8]) -> u64 {

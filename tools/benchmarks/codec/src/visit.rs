@@ -192,3 +192,32 @@ macro_rules! visit_subscription {
         sum.0
     }};
 }
+
+/// Adds a field of any codec to `$sum`. The last argument describes the field:
+///
+/// - nothing or `_` for a plain value, and the name of a function that returns their length for records;
+/// - `{ name, name: description }` for a structure, and `[description]` for an array;
+/// - `(nullable description)` for a structure or an array that may be null.
+#[macro_export]
+macro_rules! visit_field {
+    ($sum:ident, $value:expr $(, _)?) => {
+        $value.visit(&mut $sum)
+    };
+    ($sum:ident, $value:expr, $length:ident) => {
+        $sum.number($length(&$value) as i64)
+    };
+    ($sum:ident, $value:expr, { $($name:ident $(: $field:tt)?),* }) => {{
+        $($crate::visit_field!($sum, $value.$name $(, $field)?);)*
+    }};
+    ($sum:ident, $value:expr, [$element:tt]) => {
+        for element in $value.iter() {
+            $crate::visit_field!($sum, element, $element);
+        }
+    };
+    ($sum:ident, $value:expr, (nullable $present:tt)) => {
+        match &$value {
+            Some(present) => $crate::visit_field!($sum, present, $present),
+            None => $sum.number(1),
+        }
+    };
+}

@@ -1,10 +1,10 @@
 //! Typed messages whose version is pinned at compile time.
 
-use super::CODEC;
+use super::{CODEC, length};
 use crate::case::{Case, Cases};
 use crate::samples;
 use crate::visit::Visit;
-use kafka_codec::{Message, Pinned, Records};
+use kafka_codec::{Message, Pinned};
 use std::hint::black_box;
 
 pub(super) fn add(all: &mut Vec<Case>) {
@@ -23,10 +23,12 @@ pub(super) fn add(all: &mut Vec<Case>) {
         |body, pinned| visit_api_versions!(body; pinned),
     );
     let body = samples::produce(samples::batch(0, 1, 100));
-    typed::<_, { samples::PRODUCE as u8 }>(all, "produce", body, |body, pinned| {
-        let length = |records: &Option<Records<'_>>| records.map_or(0, |records| records.0.len());
-        visit_produce!(body, length; pinned)
-    });
+    typed::<_, { samples::PRODUCE as u8 }>(
+        all,
+        "produce",
+        body,
+        |body, pinned| visit_produce!(body, length; pinned),
+    );
     let body = samples::find_coordinator();
     typed::<_, { samples::FIND_COORDINATOR as u8 }>(
         all,

@@ -13,7 +13,7 @@ use kafka_codec::{Message, Result};
 use std::hint::black_box;
 
 pub(super) fn add(all: &mut Vec<Case>, shapes: &[Sample]) {
-    for message in ["fetch-100", "fetch-1000"] {
+    for message in samples::WHOLE_FETCHES {
         let (version, bytes) = samples::encoded(message);
         let mut cases = Cases { all, codec: CODEC, message, size: bytes.len() };
         cases.add(VISIT, move || batches(version, black_box(bytes), records));
