@@ -1,9 +1,20 @@
 //! kacrab-protocol. It only decodes from `Bytes`, and only encodes to `BytesMut`.
 
 use bytes::{Bytes, BytesMut};
+// `traffic!` needs Kafka's names.
 use kacrab_protocol::generated::{
-    ApiVersionsResponseData, ConsumerProtocolSubscriptionData, FetchResponseData,
-    FindCoordinatorResponseData, MetadataResponseData, ProduceRequestData,
+    AlterConfigsRequestData as AlterConfigsRequest,
+    AlterPartitionRequestData as AlterPartitionRequest,
+    ApiVersionsResponseData as ApiVersionsResponse,
+    ConsumerGroupDescribeResponseData as ConsumerGroupDescribeResponse,
+    ConsumerGroupHeartbeatResponseData as ConsumerGroupHeartbeatResponse,
+    ConsumerProtocolSubscriptionData, CreateTopicsRequestData as CreateTopicsRequest,
+    DescribeConfigsResponseData as DescribeConfigsResponse, FetchRequestData as FetchRequest,
+    FetchResponseData as FetchResponse, FindCoordinatorResponseData,
+    HeartbeatRequestData as HeartbeatRequest, JoinGroupRequestData as JoinGroupRequest,
+    ListOffsetsResponseData as ListOffsetsResponse, MetadataResponseData,
+    OffsetCommitRequestData as OffsetCommitRequest, OffsetFetchResponseData as OffsetFetchResponse,
+    ProduceRequestData as ProduceRequest, ProduceResponseData as ProduceResponse,
 };
 use kacrab_protocol::record::{RecordBatch, decode_next_batch};
 use kacrab_protocol::{KafkaString, KafkaUuid};
@@ -11,7 +22,7 @@ use kafka_codec_benches::case::{BUILD, Case, Cases, DECODE, ENCODE, VISIT};
 use kafka_codec_benches::shapes::{Sample, record_count};
 use kafka_codec_benches::visit::{Sum, Visit};
 use kafka_codec_benches::{
-    samples, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
+    samples, traffic, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
     visit_subscription,
 };
 use std::hint::black_box;
@@ -45,18 +56,24 @@ pub fn add(all: &mut Vec<Case>, batches: &[Sample]) {
     for message in ["metadata", "metadata-100k"] {
         typed!(all, message, MetadataResponseData, |body| visit_metadata!(body));
     }
-    typed!(all, "api-versions", ApiVersionsResponseData, |body| visit_api_versions!(body));
+    typed!(all, "api-versions", ApiVersionsResponse, |body| visit_api_versions!(body));
     for message in ["produce", "produce-1000"] {
-        typed!(all, message, ProduceRequestData, |body| visit_produce!(body, length));
+        typed!(all, message, ProduceRequest, |body| visit_produce!(body, length));
     }
     typed!(all, "find-coordinator", FindCoordinatorResponseData, |body| {
         visit_find_coordinator!(body)
     });
     typed!(all, "subscription", ConsumerProtocolSubscriptionData, |body| visit_subscription!(body));
-    for message in ["fetch-100", "fetch-1000"] {
+    for message in samples::WHOLE_FETCHES {
         fetch(all, message);
     }
     batches.iter().for_each(|sample| shape(all, sample));
+    macro_rules! add {
+        ($body:ident, $sample:ident, $visit:expr) => {
+            typed!(all, $sample.name, $body, $visit)
+        };
+    }
+    traffic!(add);
 }
 
 fn length(records: &Option<Bytes>) -> usize {
@@ -69,7 +86,7 @@ fn fetch(all: &mut Vec<Case>, message: &'static str) {
     let mut cases = Cases { all, codec: CODEC, message, size: bytes.len() };
     cases.add(VISIT, move || {
         let mut sum = Sum::default();
-        let Ok(body) = FetchResponseData::read(&mut black_box(&bytes).clone(), version) else {
+        let Ok(body) = FetchResponse::read(&mut black_box(&bytes).clone(), version) else {
             return 0;
         };
         for topic in body.responses {
@@ -121,6 +138,7 @@ fn visit(batch: &RecordBatch, sum: &mut Sum) {
 visit_own! {
     KafkaString: |sum, value| sum.bytes(value.as_bytes());
     KafkaUuid: |sum, value| sum.uuid(value.to_bytes());
+    Bytes: |sum, value| sum.bytes(value);
     Option<Bytes>: |sum, value| value.as_deref().visit(sum);
     Option<KafkaString>: |sum, value| value.as_ref().map(KafkaString::as_bytes).visit(sum);
 }

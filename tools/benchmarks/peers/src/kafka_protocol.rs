@@ -1,16 +1,21 @@
-//! kafka-protocol. It decodes strings from `Bytes` without a copy, and numbers faster from a slice.
+//! kafka-protocol. It decodes strings from `Bytes` without a copy, and numbers faster from a slice. Which
+//! is faster depends on the message, so messages have cases for both.
 
 use bytes::Bytes;
 use kafka_codec_benches::case::{BUILD, Case, Cases, DECODE, ENCODE, VISIT};
 use kafka_codec_benches::shapes::{Sample, record_count};
 use kafka_codec_benches::visit::{Sum, Visit};
 use kafka_codec_benches::{
-    samples, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
+    samples, traffic, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
     visit_subscription,
 };
 use kafka_protocol::messages::{
-    ApiVersionsResponse, BrokerId, ConsumerProtocolSubscription, FetchResponse,
-    FindCoordinatorResponse, MetadataResponse, ProduceRequest, TopicName, TransactionalId,
+    AlterConfigsRequest, AlterPartitionRequest, ApiVersionsResponse, BrokerId,
+    ConsumerGroupDescribeResponse, ConsumerGroupHeartbeatResponse, ConsumerProtocolSubscription,
+    CreateTopicsRequest, DescribeConfigsResponse, FetchRequest, FetchResponse,
+    FindCoordinatorResponse, GroupId, HeartbeatRequest, JoinGroupRequest, ListOffsetsResponse,
+    MetadataResponse, OffsetCommitRequest, OffsetFetchResponse, ProduceRequest, ProduceResponse,
+    ProducerId, TopicName, TransactionalId,
 };
 use kafka_protocol::protocol::buf::ByteBuf;
 use kafka_protocol::protocol::{Decodable, Encodable, StrBytes};
@@ -20,47 +25,60 @@ use kafka_protocol::records::{
 use std::hint::black_box;
 
 const CODEC: &str = "kafka-protocol";
+const FROM_SLICE: &str = "kafka-protocol slice";
 
 pub fn add(all: &mut Vec<Case>, batches: &[Sample]) {
     for message in ["metadata", "metadata-100k"] {
-        typed::<MetadataResponse, Bytes>(all, message, |body| visit_metadata!(body));
+        typed::<MetadataResponse>(all, message, |body| visit_metadata!(body));
     }
-    typed::<ApiVersionsResponse, &[u8]>(all, "api-versions", |body| visit_api_versions!(body));
+    typed::<ApiVersionsResponse>(all, "api-versions", |body| visit_api_versions!(body));
     for message in ["produce", "produce-1000"] {
-        typed::<ProduceRequest, Bytes>(all, message, |body| visit_produce!(body, length));
+        typed::<ProduceRequest>(all, message, |body| visit_produce!(body, length));
     }
-    typed::<FindCoordinatorResponse, Bytes>(all, "find-coordinator", |body| {
-        visit_find_coordinator!(body)
-    });
-    typed::<ConsumerProtocolSubscription, Bytes>(all, "subscription", |body| {
-        visit_subscription!(body)
-    });
-    for message in ["fetch-100", "fetch-1000"] {
+    typed::<FindCoordinatorResponse>(all, "find-coordinator", |body| visit_find_coordinator!(body));
+    typed::<ConsumerProtocolSubscription>(all, "subscription", |body| visit_subscription!(body));
+    for message in samples::WHOLE_FETCHES {
         fetch(all, message);
     }
     batches.iter().for_each(|sample| shape(all, sample));
+    macro_rules! add {
+        ($body:ident, $sample:ident, $visit:expr) => {
+            typed::<$body>(all, $sample.name, $visit)
+        };
+    }
+    traffic!(add);
 }
 
-fn typed<B, I>(all: &mut Vec<Case>, message: &'static str, visit: fn(&B) -> u64)
-where
-    B: Decodable + Encodable + 'static,
-    I: ByteBuf + Clone + From<&'static [u8]> + 'static,
-{
+fn typed<B: Decodable + Encodable + 'static>(
+    all: &mut Vec<Case>,
+    message: &'static str,
+    visit: fn(&B) -> u64,
+) {
     let (version, bytes) = samples::encoded(message);
     let size = bytes.len();
-    let input = I::from(bytes);
-    let decode = move |input: &I| B::decode(&mut black_box(input).clone(), version);
-    let body = decode(&input).expect("a body");
+    let input = Bytes::from_static(bytes);
+    let body = B::decode(&mut input.clone(), version).expect("a body");
     let mut buffer = Vec::with_capacity(size);
     let mut cases = Cases { all, codec: CODEC, message, size };
-    let again = input.clone();
-    cases.add(DECODE, move || black_box(&decode(&again)).as_ref().map_or(0, |_| size as u64));
-    cases.add(VISIT, move || decode(&input).map_or(0, |body| visit(&body)));
+    read(&mut cases, input, version, visit);
     cases.add(ENCODE, move || {
         buffer.clear();
         let result = black_box(&body).encode(black_box(&mut buffer), version);
         result.map_or(0, |()| buffer.len() as u64)
     });
+    read(&mut Cases { codec: FROM_SLICE, ..cases }, bytes, version, visit);
+}
+
+fn read<B, I>(cases: &mut Cases<'_>, input: I, version: i16, visit: fn(&B) -> u64)
+where
+    B: Decodable + 'static,
+    I: ByteBuf + Clone + 'static,
+{
+    let size = cases.size;
+    let decode = move |input: &I| B::decode(&mut black_box(input).clone(), version);
+    let again = input.clone();
+    cases.add(DECODE, move || black_box(&decode(&again)).as_ref().map_or(0, |_| size as u64));
+    cases.add(VISIT, move || decode(&input).map_or(0, |body| visit(&body)));
 }
 
 fn length(records: &Option<Bytes>) -> usize {
@@ -126,8 +144,11 @@ fn visit(records: &[Record], sum: &mut Sum) {
 
 visit_own! {
     BrokerId: |sum, value| sum.number(i64::from(value.0));
+    GroupId: |sum, value| sum.bytes(value.0.as_bytes());
+    ProducerId: |sum, value| sum.number(value.0);
     StrBytes: |sum, value| sum.bytes(value.as_bytes());
     TopicName: |sum, value| sum.bytes(value.0.as_bytes());
+    Bytes: |sum, value| sum.bytes(value);
     Option<Bytes>: |sum, value| value.as_deref().visit(sum);
     Option<StrBytes>: |sum, value| value.as_ref().map(|text| text.as_bytes()).visit(sum);
     Option<TopicName>: |sum, value| value.as_ref().map(|text| text.0.as_bytes()).visit(sum);

@@ -4,12 +4,15 @@ use bytes::{Bytes, BytesMut};
 use kafka_codec_benches::case::{Case, Cases, DECODE, ENCODE, VISIT};
 use kafka_codec_benches::visit::{Sum, Visit};
 use kafka_codec_benches::{
-    samples, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
+    samples, traffic, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
     visit_subscription,
 };
 use kafka_wire::{
-    ApiVersionsResponse, ConsumerProtocolSubscription, FindCoordinatorResponse, MetadataResponse,
-    ProduceRequest,
+    AlterConfigsRequest, AlterPartitionRequest, ApiVersionsResponse, ConsumerGroupDescribeResponse,
+    ConsumerGroupHeartbeatResponse, ConsumerProtocolSubscription, CreateTopicsRequest,
+    DescribeConfigsResponse, FetchRequest, FetchResponse, FindCoordinatorResponse,
+    HeartbeatRequest, JoinGroupRequest, ListOffsetsResponse, MetadataResponse, OffsetCommitRequest,
+    OffsetFetchResponse, ProduceRequest, ProduceResponse,
 };
 use kafka_wire_core::{ApiVersion, DecodeLimits, KafkaDecode, KafkaEncode, StrBytes, Uuid};
 use std::hint::black_box;
@@ -26,6 +29,12 @@ pub fn add(all: &mut Vec<Case>) {
     }
     typed::<FindCoordinatorResponse>(all, "find-coordinator", |body| visit_find_coordinator!(body));
     typed::<ConsumerProtocolSubscription>(all, "subscription", |body| visit_subscription!(body));
+    macro_rules! add {
+        ($body:ident, $sample:ident, $visit:expr) => {
+            typed::<$body>(all, $sample.name, $visit)
+        };
+    }
+    traffic!(add);
 }
 
 fn length(records: &Option<Bytes>) -> usize {
@@ -60,6 +69,7 @@ fn typed<B: KafkaDecode + KafkaEncode + 'static>(
 visit_own! {
     StrBytes: |sum, value| sum.bytes(value.as_bytes());
     Option<StrBytes>: |sum, value| value.as_ref().map(|text| text.as_bytes()).visit(sum);
+    Bytes: |sum, value| sum.bytes(value);
     Option<Bytes>: |sum, value| value.as_deref().visit(sum);
     Uuid: |sum, value| sum.uuid(value.to_bytes());
 }

@@ -1,19 +1,32 @@
-//! The borrowed types of krabka-protocol. Decoding a Produce request also checks its batches, including the
-//! CRC.
+//! The borrowed types of krabka-protocol. Decoding a Produce request or a Fetch response also checks its batches,
+//! including the CRC.
 
 use kafka_codec_benches::case::{Case, Cases, DECODE, ENCODE, VISIT};
 use kafka_codec_benches::shapes::Sample;
 use kafka_codec_benches::visit::{Sum, Visit};
 use kafka_codec_benches::{
-    samples, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
+    samples, traffic, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
     visit_subscription,
 };
+use krabka_protocol::borrowed::alter_configs_request::AlterConfigsRequest;
+use krabka_protocol::borrowed::alter_partition_request::AlterPartitionRequest;
 use krabka_protocol::borrowed::api_versions_response::ApiVersionsResponse;
+use krabka_protocol::borrowed::consumer_group_describe_response::ConsumerGroupDescribeResponse;
+use krabka_protocol::borrowed::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 use krabka_protocol::borrowed::consumer_protocol_subscription::ConsumerProtocolSubscription;
+use krabka_protocol::borrowed::create_topics_request::CreateTopicsRequest;
+use krabka_protocol::borrowed::describe_configs_response::DescribeConfigsResponse;
+use krabka_protocol::borrowed::fetch_request::FetchRequest;
 use krabka_protocol::borrowed::fetch_response::FetchResponse;
 use krabka_protocol::borrowed::find_coordinator_response::FindCoordinatorResponse;
+use krabka_protocol::borrowed::heartbeat_request::HeartbeatRequest;
+use krabka_protocol::borrowed::join_group_request::JoinGroupRequest;
+use krabka_protocol::borrowed::list_offsets_response::ListOffsetsResponse;
 use krabka_protocol::borrowed::metadata_response::MetadataResponse;
+use krabka_protocol::borrowed::offset_commit_request::OffsetCommitRequest;
+use krabka_protocol::borrowed::offset_fetch_response::OffsetFetchResponse;
 use krabka_protocol::borrowed::produce_request::ProduceRequest;
+use krabka_protocol::borrowed::produce_response::ProduceResponse;
 use krabka_protocol::primitives::uuid::Uuid;
 use krabka_protocol::records::{RecordsPayloadBorrowed as Payload, validate_one_v2_batch};
 use krabka_protocol::{DecodeBorrow, Encode};
@@ -35,10 +48,16 @@ pub fn add(all: &mut Vec<Case>, batches: &[Sample]) {
     typed::<ConsumerProtocolSubscription<'static>>(all, "subscription", |body| {
         visit_subscription!(body)
     });
-    for message in ["fetch-100", "fetch-1000"] {
+    for message in samples::WHOLE_FETCHES {
         fetch(all, message);
     }
     batches.iter().for_each(|sample| shape(all, sample));
+    macro_rules! add {
+        ($body:ident, $sample:ident, $visit:expr) => {
+            typed::<$body>(all, $sample.name, $visit)
+        };
+    }
+    traffic!(add);
 }
 
 fn length(records: &Option<Payload<'_>>) -> usize {

@@ -1,19 +1,32 @@
-//! The owned types of krabka-protocol. Decoding a Produce request also decodes every record.
+//! The owned types of krabka-protocol. Decoding a Produce request or a Fetch response also decodes every record.
 
 use bytes::{Bytes, BytesMut};
 use kafka_codec_benches::case::{BUILD, Case, Cases, DECODE, ENCODE, VISIT};
 use kafka_codec_benches::shapes::{Sample, record_count};
 use kafka_codec_benches::visit::{Sum, Visit};
 use kafka_codec_benches::{
-    samples, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
+    samples, traffic, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
     visit_subscription,
 };
+use krabka_protocol::owned::alter_configs_request::AlterConfigsRequest;
+use krabka_protocol::owned::alter_partition_request::AlterPartitionRequest;
 use krabka_protocol::owned::api_versions_response::ApiVersionsResponse;
+use krabka_protocol::owned::consumer_group_describe_response::ConsumerGroupDescribeResponse;
+use krabka_protocol::owned::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 use krabka_protocol::owned::consumer_protocol_subscription::ConsumerProtocolSubscription;
+use krabka_protocol::owned::create_topics_request::CreateTopicsRequest;
+use krabka_protocol::owned::describe_configs_response::DescribeConfigsResponse;
+use krabka_protocol::owned::fetch_request::FetchRequest;
 use krabka_protocol::owned::fetch_response::FetchResponse;
 use krabka_protocol::owned::find_coordinator_response::FindCoordinatorResponse;
+use krabka_protocol::owned::heartbeat_request::HeartbeatRequest;
+use krabka_protocol::owned::join_group_request::JoinGroupRequest;
+use krabka_protocol::owned::list_offsets_response::ListOffsetsResponse;
 use krabka_protocol::owned::metadata_response::MetadataResponse;
+use krabka_protocol::owned::offset_commit_request::OffsetCommitRequest;
+use krabka_protocol::owned::offset_fetch_response::OffsetFetchResponse;
 use krabka_protocol::owned::produce_request::ProduceRequest;
+use krabka_protocol::owned::produce_response::ProduceResponse;
 use krabka_protocol::primitives::uuid::Uuid;
 use krabka_protocol::records::{RecordBatch, RecordsPayload as Payload};
 use krabka_protocol::{Decode, Encode};
@@ -31,10 +44,16 @@ pub fn add(all: &mut Vec<Case>, batches: &[Sample]) {
     }
     typed::<FindCoordinatorResponse>(all, "find-coordinator", |body| visit_find_coordinator!(body));
     typed::<ConsumerProtocolSubscription>(all, "subscription", |body| visit_subscription!(body));
-    for message in ["fetch-100", "fetch-1000"] {
+    for message in samples::WHOLE_FETCHES {
         fetch(all, message);
     }
     batches.iter().for_each(|sample| shape(all, sample));
+    macro_rules! add {
+        ($body:ident, $sample:ident, $visit:expr) => {
+            typed::<$body>(all, $sample.name, $visit)
+        };
+    }
+    traffic!(add);
 }
 
 fn length(records: &Option<Payload>) -> usize {
@@ -115,6 +134,7 @@ fn visit(batch: &RecordBatch, sum: &mut Sum) {
 }
 
 visit_own! {
+    Bytes: |sum, value| sum.bytes(value);
     Option<Bytes>: |sum, value| value.as_deref().visit(sum);
     Uuid: |sum, value| sum.uuid(value.0);
 }

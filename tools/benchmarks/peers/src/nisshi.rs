@@ -42,7 +42,7 @@ pub fn add(all: &mut Vec<Case>, batches: &[Sample]) {
         produce(all, message);
     }
     subscription(all);
-    for message in ["fetch-100", "fetch-1000"] {
+    for message in samples::WHOLE_FETCHES {
         fetch(all, message);
     }
     batches.iter().for_each(|sample| shape(all, sample));

@@ -6,15 +6,25 @@ use kafka_codec_benches::case::{BUILD, Case, Cases, DECODE, ENCODE, VISIT};
 use kafka_codec_benches::shapes::{Sample, record_count};
 use kafka_codec_benches::visit::{Sum, Visit};
 use kafka_codec_benches::{
-    samples, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
+    samples, traffic, visit_api_versions, visit_find_coordinator, visit_metadata, visit_produce,
     visit_subscription,
 };
 use odradek_protocol::messages::api_versions_response::ApiVersionsResponse;
+use odradek_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 use odradek_protocol::messages::consumer_protocol_subscription::ConsumerProtocolSubscription;
+use odradek_protocol::messages::create_topics_request::CreateTopicsRequest;
+use odradek_protocol::messages::describe_configs_response::DescribeConfigsResponse;
+use odradek_protocol::messages::fetch_request::FetchRequest;
 use odradek_protocol::messages::fetch_response::FetchResponse;
 use odradek_protocol::messages::find_coordinator_response::FindCoordinatorResponse;
+use odradek_protocol::messages::heartbeat_request::HeartbeatRequest;
+use odradek_protocol::messages::join_group_request::JoinGroupRequest;
+use odradek_protocol::messages::list_offsets_response::ListOffsetsResponse;
 use odradek_protocol::messages::metadata_response::MetadataResponse;
+use odradek_protocol::messages::offset_commit_request::OffsetCommitRequest;
+use odradek_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 use odradek_protocol::messages::produce_request::ProduceRequest;
+use odradek_protocol::messages::produce_response::ProduceResponse;
 use odradek_protocol::records::{RecordBatch, Records, decode_set};
 use std::hint::black_box;
 
@@ -63,10 +73,30 @@ pub fn add(all: &mut Vec<Case>, batches: &[Sample]) {
     typed!(all, "subscription", ConsumerProtocolSubscription, Bytes, |body| visit_subscription!(
         body
     ));
-    for message in ["fetch-100", "fetch-1000"] {
+    for message in samples::WHOLE_FETCHES {
         fetch(all, message);
     }
     batches.iter().for_each(|sample| shape(all, sample));
+    macro_rules! add {
+        // odradek-protocol lacks these messages.
+        (AlterConfigsRequest, $($rest:tt)*) => {};
+        (AlterPartitionRequest, $($rest:tt)*) => {};
+        (ConsumerGroupDescribeResponse, $($rest:tt)*) => {};
+        // These contain bytes.
+        (ProduceRequest, $sample:ident, $visit:expr) => {
+            typed!(all, $sample.name, ProduceRequest, Bytes, $visit)
+        };
+        (FetchResponse, $sample:ident, $visit:expr) => {
+            typed!(all, $sample.name, FetchResponse, Bytes, $visit)
+        };
+        (JoinGroupRequest, $sample:ident, $visit:expr) => {
+            typed!(all, $sample.name, JoinGroupRequest, Bytes, $visit)
+        };
+        ($body:ident, $sample:ident, $visit:expr) => {
+            typed!(all, $sample.name, $body, &[u8], $visit)
+        };
+    }
+    traffic!(add);
 }
 
 fn length(records: &Option<Bytes>) -> usize {
@@ -129,5 +159,6 @@ fn visit(batch: &RecordBatch, sum: &mut Sum) {
 }
 
 visit_own! {
+    Bytes: |sum, value| sum.bytes(value);
     Option<Bytes>: |sum, value| value.as_deref().visit(sum);
 }

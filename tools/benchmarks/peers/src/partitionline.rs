@@ -50,7 +50,7 @@ pub fn add(all: &mut Vec<Case>, batches: &[Sample]) {
         },
         |body| visit_find_coordinator!(body),
     );
-    for message in ["fetch-100", "fetch-1000"] {
+    for message in samples::WHOLE_FETCHES {
         fetch(all, message);
     }
     batches.iter().for_each(|sample| shape(all, sample));

@@ -35,7 +35,7 @@ fn cases(batches: &[Sample]) -> Vec<Case> {
     });
     // Versions 4 and 6 have the same bytes.
     typed(all, "find-coordinator", FindCoordinatorResponseV6::decode_body, visit_coordinators);
-    for message in ["fetch-100", "fetch-1000"] {
+    for message in samples::WHOLE_FETCHES {
         fetch(all, message);
     }
     batches.iter().for_each(|sample| shape(all, sample));
