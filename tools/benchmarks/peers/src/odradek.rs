@@ -14,7 +14,6 @@ use odradek_protocol::messages::consumer_group_heartbeat_response::ConsumerGroup
 use odradek_protocol::messages::consumer_protocol_subscription::ConsumerProtocolSubscription;
 use odradek_protocol::messages::create_topics_request::CreateTopicsRequest;
 use odradek_protocol::messages::describe_configs_response::DescribeConfigsResponse;
-use odradek_protocol::messages::fetch_request::FetchRequest;
 use odradek_protocol::messages::fetch_response::FetchResponse;
 use odradek_protocol::messages::find_coordinator_response::FindCoordinatorResponse;
 use odradek_protocol::messages::heartbeat_request::HeartbeatRequest;
@@ -24,7 +23,6 @@ use odradek_protocol::messages::metadata_response::MetadataResponse;
 use odradek_protocol::messages::offset_commit_request::OffsetCommitRequest;
 use odradek_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 use odradek_protocol::messages::produce_request::ProduceRequest;
-use odradek_protocol::messages::produce_response::ProduceResponse;
 use odradek_protocol::records::{RecordBatch, Records, decode_set};
 use std::hint::black_box;
 
@@ -82,12 +80,14 @@ pub fn add(all: &mut Vec<Case>, batches: &[Sample]) {
         (AlterConfigsRequest, $($rest:tt)*) => {};
         (AlterPartitionRequest, $($rest:tt)*) => {};
         (ConsumerGroupDescribeResponse, $($rest:tt)*) => {};
+        // It wraps the tagged fields of these in `Option`, so the shared sums do not fit.
+        (ApiVersionsResponse, $($rest:tt)*) => {};
+        (FetchRequest, $($rest:tt)*) => {};
+        (FetchResponse, $($rest:tt)*) => {};
+        (ProduceResponse, $($rest:tt)*) => {};
         // These contain bytes.
         (ProduceRequest, $sample:ident, $visit:expr) => {
             typed!(all, $sample.name, ProduceRequest, Bytes, $visit)
-        };
-        (FetchResponse, $sample:ident, $visit:expr) => {
-            typed!(all, $sample.name, FetchResponse, Bytes, $visit)
         };
         (JoinGroupRequest, $sample:ident, $visit:expr) => {
             typed!(all, $sample.name, JoinGroupRequest, Bytes, $visit)
