@@ -8,7 +8,7 @@ use crate::error::Result;
 use crate::message::{Array, FieldType, Records, pass_elements};
 use crate::schema::FieldId;
 use crate::stream::{Chunk, Encoder, EventKind, Value};
-use crate::wire::{Context, Extent, ForCapture, split_length};
+use crate::wire::{Context, ForCapture, split_count};
 use core::ops::DerefMut;
 use heapless::{LenType, Vec, VecView};
 
@@ -39,7 +39,7 @@ where
 
     #[inline(always)]
     fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
-        let (count, rest) = split_length(bytes, Extent::array(0), cx)?;
+        let (count, rest) = split_count(bytes, cx)?;
         take_whole_elements(self.as_mut_view(), (count <= N).then_some(count)?, rest, cx)
     }
 
@@ -100,7 +100,7 @@ impl<F: FieldType<'static>, T: CaptureField<F>, const N: usize> CaptureField<Arr
 
     #[inline(always)]
     fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
-        let (count, rest) = split_length(bytes, Extent::array(0), cx)?;
+        let (count, rest) = split_count(bytes, cx)?;
         self.total = count as u32;
         let rest = take_whole_elements(self.kept.as_mut_view(), count.min(N), rest, cx)?;
         pass_elements::<ForCapture, F>(rest, count.saturating_sub(N), cx)

@@ -10,7 +10,7 @@ use crate::error::Result;
 use crate::message::{Array, FieldType, Records};
 use crate::schema::FieldId;
 use crate::stream::{Chunk, Encoder, Value};
-use crate::wire::{Context, Extent, split_length};
+use crate::wire::{Context, split_count};
 use std::string::String;
 use std::vec::Vec;
 
@@ -84,7 +84,7 @@ impl<F: FieldType<'static>, T: CaptureField<F>> CaptureField<Array<'static, F>> 
     }
 
     fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
-        let (count, rest) = split_length(bytes, Extent::array(0), cx)?;
+        let (count, rest) = split_count(bytes, cx)?;
         take_whole_elements(self, count, rest, cx)
     }
 

@@ -189,16 +189,21 @@ pub(super) fn push(
     chunk: Chunk<'_>,
     mut cut: Cut,
 ) -> Appended {
-    if cut.len() == 0 && push_all(kept, chunk.bytes).is_some() {
+    if cut.len() == 0 && shortcut!(push_all(kept, chunk.bytes)).is_some() {
         return Ok(());
     }
     // The character begins `begun` bytes before the last `left` bytes of the chunk.
     let invalid =
         |begun: u8, left: usize| Err(Refusal::InvalidUtf8 { back: left as u32 + u32::from(begun) });
-    // Byte by byte, since a chunk can end inside a character, and a truncated string keeps the characters that fit.
+    // Byte by byte, since a chunk can end inside a character. Small code then does not link `str::from_utf8`.
     for (at, byte) in chunk.bytes.iter().enumerate() {
         let begun = cut.len();
-        match cut.push(*byte) {
+        let character = if begun == 0 && byte.is_ascii() {
+            Ok(Some(char::from(*byte)))
+        } else {
+            cut.push(*byte)
+        };
+        match character {
             Ok(Some(character)) if kept.write_char(character).is_err() => return Ok(()),
             Ok(_) => {}
             Err(()) => return invalid(begun, chunk.bytes.len() - at),

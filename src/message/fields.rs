@@ -30,9 +30,9 @@ impl Next {
     }
 }
 
-/// Returns the schema of the structure `S`.
+/// Returns the schema of the structure `S`, without its names and the structures in it.
 #[inline(always)]
-pub(super) const fn schema<'a, S: FieldType<'a>>() -> &'static StructSchema {
+pub const fn schema<'a, S: FieldType<'a>>() -> &'static StructSchema {
     // A constant, since the compiler cannot read a `static` of another crate without LTO.
     const { &S::TYPE.structure().with_fields(S::TYPE.structure().fields) }
 }

@@ -11,7 +11,7 @@ use super::FieldType;
 use super::fields::{self, Next};
 use crate::linear_time;
 use crate::schema::StructSchema;
-use crate::wire::{Context, Reader, VersionSet};
+use crate::wire::{Context, VersionSet, after_unknown_tags};
 
 /// Takes some fields of a structure that is being passed.
 #[doc(hidden)]
@@ -45,6 +45,8 @@ pub struct Passing<'i> {
     of: &'static StructSchema,
     cx: Context,
     index: u8,
+    /// The number of tagged fields that have not been passed.
+    tags: u8,
 }
 
 impl<'i> Passing<'i> {
@@ -52,7 +54,7 @@ impl<'i> Passing<'i> {
     #[inline(always)]
     pub fn begin<'a, V: VersionSet, S: FieldType<'a>>(bytes: &'i [u8], cx: Context) -> Self {
         let (of, cx) = (fields::schema::<S>(), V::narrow(cx));
-        Self { rest: Some(bytes), run: &[], of, cx, index: 0 }
+        Self { rest: Some(bytes), run: &[], of, cx, index: 0, tags: 0 }
     }
 
     /// Passes the next field, or lets `keeper` take it.
@@ -70,7 +72,7 @@ impl<'i> Passing<'i> {
         linear_time::add_steps(1);
         let (mut rest, index) = (self.rest?, self.index);
         let Next { row, is_there, cx, .. } = Next::new::<V>(self.of, self.cx, index)?;
-        let is_wanted = index < UNKNOWN_TAGS && K::WANTED >> index & 1 != 0;
+        let is_wanted = is_wanted::<K>(index);
         if !is_there {
             return Some(rest);
         }
@@ -85,21 +87,67 @@ impl<'i> Passing<'i> {
         Some(rest)
     }
 
-    /// Passes the tagged fields of the structure `S`, and returns the bytes after them. A keeper takes no tagged field, so
-    /// this fails at one that it may want.
+    /// Passes the number of tagged fields, if this version has them. Call this after the last field.
+    ///
+    /// The small variant fails unless it is 0, since array elements rarely have tagged fields.
     #[inline(always)]
-    pub fn end<'a, V: VersionSet, S: FieldType<'a>, K: Keep>(self, _: &K) -> Option<&'i [u8]> {
-        match self.rest? {
-            rest if !self.cx.is_flexible() => Some(rest),
-            [0, rest @ ..] => Some(rest),
-            _ if K::WANTED >> UNKNOWN_TAGS != 0 => None,
-            // The code that reads such a structure as a struct links the same function.
-            rest if const { S::TYPE.structure().has_tagged_fields() && !V::IS_FOR_CAPTURE } => {
-                Reader::after_tags::<true>(rest, S::TYPE.structure(), self.cx)
-            }
-            rest => Reader::after_tags::<false>(rest, self.of, self.cx),
+    pub fn begin_tags(&mut self) {
+        if self.cx.is_flexible() {
+            self.rest = match self.rest {
+                Some([0, rest @ ..]) => Some(rest),
+                Some([count @ 1..=0x7f, rest @ ..]) => shortcut!({
+                    self.tags = *count;
+                    Some(rest)
+                }),
+                _ => None,
+            };
         }
     }
+
+    /// Passes the tagged field at `index` if it comes next, or lets `keeper` take it. Calls in the order of the tags pass all
+    /// known fields that are in the order in which Kafka writes them.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub fn tagged<'a, V: VersionSet, T: FieldType<'a>, K: Keep>(
+        &mut self,
+        index: u8,
+        keeper: &mut K,
+    ) {
+        // Lenient mode ignores the size of a known field.
+        if self.tags != 0
+            && let Some(Next { row, cx, .. }) = Next::new::<V>(self.of, self.cx, index)
+            && let Some(tag) = row.tag()
+            && V::is_in(self.cx, row.versions())
+            && let Some(
+                [found, _size @ 0..=0x7f, rest @ ..]
+                | [found, 0x80..=0xff, _size @ 0..=0x7f, rest @ ..],
+            ) = self.rest
+            && *found == tag
+        {
+            self.tags -= 1;
+            self.rest = if is_wanted::<K>(index) {
+                keeper.keep(index, rest, cx)
+            } else {
+                T::pass::<V>(rest, cx)
+            };
+        }
+    }
+
+    /// Passes the remaining tagged fields of the structure `S`, which have to be unknown. Returns the bytes after them.
+    #[inline(always)]
+    pub fn end<'a, S: FieldType<'a>, K: Keep>(self, _: &K) -> Option<&'i [u8]> {
+        match self.tags {
+            0 => self.rest,
+            // Only events can capture these.
+            _ if K::WANTED >> UNKNOWN_TAGS != 0 => None,
+            count => after_unknown_tags(self.rest?, count, const { S::TYPE.structure().tags() }),
+        }
+    }
+}
+
+/// Returns `true` if `K` takes the field at `index`.
+#[inline(always)]
+const fn is_wanted<K: Keep>(index: u8) -> bool {
+    index < UNKNOWN_TAGS && K::WANTED >> index & 1 != 0
 }
 
 tuned! {

@@ -28,7 +28,11 @@ pub(crate) fn write_tag<V: VersionSet, T>(
         && !value.__is_default(row)
     {
         let cx = V::of_field(at.cx, row);
-        tags.field(writer, u32::from(tag), size_of_value(value, cx));
+        let size = match row.fixed_size() {
+            0 => size_of_value(value, cx),
+            size => size.into(),
+        };
+        tags.field(writer, u32::from(tag), size);
         value.write_value(writer, cx, of.field_id(at.index));
     }
 }

@@ -104,7 +104,7 @@ impl<'a> LegacyMessage<'a> {
         if reader.remaining() != after.len() {
             return Err(ErrorKind::Batch(BatchFault::Length));
         }
-        let bytes = reader.since(whole);
+        let bytes = reader.since(whole.rest());
         let attributes = Attributes(i16::from(attributes));
         let magic = magic as i8;
         Ok((

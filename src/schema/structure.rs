@@ -80,19 +80,20 @@ impl StructSchema {
         None
     }
 
-    /// Returns `true` if the structure defines a tagged field.
-    pub(crate) const fn has_tagged_fields(&self) -> bool {
-        let mut rest = self.fields;
+    /// Returns the tags that the structure defines, with one bit for each.
+    pub(crate) const fn tags(&self) -> u32 {
+        let (mut tags, mut rest) = (0, self.fields);
         while let [row, tail @ ..] = rest {
-            if row.tag().is_some() {
-                return true;
+            if let Some(tag) = row.tag() {
+                tags |= 1 << tag;
             }
             rest = tail;
         }
-        false
+        tags
     }
 
     /// Returns the tagged field with this tag, and its index.
+    #[inline]
     pub(crate) fn tagged(&self, tag: u32) -> Option<(u8, &'static FieldSchema)> {
         let index = self.fields.iter().position(|row| row.has_tag(tag))?;
         Some((index as u8, self.fields.get(index)?))

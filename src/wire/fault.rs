@@ -93,7 +93,7 @@ impl Fault {
     }
 
     const fn cx(self) -> Context {
-        Context((self.0 >> 32) as u16)
+        Context((self.0 >> 32) as u16 as u32)
     }
 
     fn what(self) -> What {

@@ -66,11 +66,11 @@ impl<'a> Reader<'a> {
         value
     }
 
-    /// Returns the bytes between an earlier state of this reader and the current one.
+    /// Returns the bytes that have been read since `earlier` was the rest.
     #[inline(always)]
-    pub(crate) fn since(&self, earlier: Self) -> &'a [u8] {
-        let len = earlier.rest.len().saturating_sub(self.rest.len());
-        earlier.rest.get(..len).unwrap_or(&[])
+    pub(crate) fn since(&self, earlier: &'a [u8]) -> &'a [u8] {
+        let len = earlier.len().saturating_sub(self.rest.len());
+        earlier.get(..len).unwrap_or(&[])
     }
 
     /// Reads the next `n` bytes.
@@ -275,15 +275,18 @@ impl<'a> Reader<'a> {
     pub(crate) fn payload(&mut self, kind: Kind, cx: Context, field: FieldId) -> Option<&'a [u8]> {
         linear_time::add_steps(1);
         let extent = Extent::of(kind, false);
-        if let Some((length, rest)) = short_length(self.rest, extent, cx)
-            && let Some((bytes, rest)) = rest.split_at_checked(length)
+        let mut usual = short_length(self.rest, extent, cx);
+        if usual.is_none() {
+            if let Some(rest) = after_null(self.rest, extent, cx) {
+                self.rest = rest;
+                return None;
+            }
+            usual = long_length(self.rest, extent, cx);
+        }
+        if let Some((bytes, rest)) = usual.and_then(|(length, rest)| rest.split_at_checked(length))
         {
             self.rest = rest;
             return Some(bytes);
-        }
-        if let Some(rest) = after_null(self.rest, extent, cx) {
-            self.rest = rest;
-            return None;
         }
         let length =
             self.apart(|reader| reader.any_length(What::Value(kind), extent, cx, field))?;
@@ -301,36 +304,30 @@ impl<'a> Reader<'a> {
         field: FieldId,
     ) -> Option<usize> {
         let start = self.rest;
-        // Most batches have a long length.
-        if extent.is_wide()
-            && let Some((length, rest)) = long_length(start, extent, cx)
-        {
-            self.rest = rest;
-            return Some(length);
-        }
         self.skip_length(extent, cx).unwrap_or_else(|_| {
             self.fail(start, what, cx, field);
             None
         })
     }
 
-    /// Checks and skips an array, and returns its elements. Returns `None` for null, and if the read fails.
+    /// Checks and skips an array, and returns its elements. For null, there are none, and their context is `cx` itself.
     #[inline(always)]
     pub(crate) fn elements(
         &mut self,
         code: &ElementCode,
         cx: Context,
         field: FieldId,
-    ) -> Option<Elements<'a>> {
+    ) -> Elements<'a> {
         let count = match short_length(self.rest, Extent::array(0), cx) {
             Some((count, rest)) if count * usize::from(code.size.max(1)) <= rest.len() => {
                 self.rest = rest;
-                count
+                Some(count)
             }
             _ => self.apart(|reader| {
                 reader.any_length(What::Count(code.kind), Extent::array(code.size), cx, field)
-            })?,
+            }),
         };
+        let Some(mut count) = count else { return Elements { bytes: &[], count: 0, cx } };
         let (start, cx) = (self.rest, cx.element());
         // Numbers have no function to read them, and any bytes are valid ones, also in strict mode.
         if (!cx.is_strict() || code.read.is_none())
@@ -342,12 +339,12 @@ impl<'a> Reader<'a> {
             for _ in 0..count {
                 self.apart(|reader| (code.check)(reader, cx, field));
                 if self.has_failed() {
-                    return None;
+                    count = 0;
+                    break;
                 }
             }
         }
-        let bytes = start.get(..start.len() - self.rest.len())?;
-        Some(Elements { bytes, count: count as u32, cx: cx.trusted() })
+        Elements { bytes: self.since(start), count: count as u32, cx: cx.trusted() }
     }
 
     /// Fast path: reads an array with elements of `size` bytes if it has few of them. Returns `None` otherwise.

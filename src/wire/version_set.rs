@@ -15,9 +15,8 @@ pub trait VersionSet {
     const FLEXIBLE: Option<bool>;
     /// `true` if the message may have gaps.
     const HAS_GAPS: bool = false;
-    /// `true` if the code only passes the fields that a capture does not keep. Like a `Decoder`, it then accepts any bytes as
-    /// a string. It also leaves known tagged fields to the `Decoder`, so that captures link no second way to skip those.
-    const IS_FOR_CAPTURE: bool = false;
+    /// `false` if strings that are only passed need not be UTF-8.
+    const CHECKS_TEXT: bool = true;
 
     /// Returns `true` if the code for this set can handle `cx`. All other functions assume that it can.
     #[inline(always)]
@@ -78,11 +77,11 @@ impl<V: VersionSet> VersionSet for WithGaps<V> {
     const HAS_GAPS: bool = true;
 }
 
-/// The set for captures, which learn the version at run time.
+/// The set for captures, which learn the version at run time. Like a `Decoder`, they pass any bytes as a string.
 pub(crate) struct ForCapture;
 
 impl VersionSet for ForCapture {
     const VERSIONS: Versions = AnyVersion::VERSIONS;
     const FLEXIBLE: Option<bool> = None;
-    const IS_FOR_CAPTURE: bool = true;
+    const CHECKS_TEXT: bool = false;
 }

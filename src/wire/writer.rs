@@ -128,8 +128,8 @@ impl<'b> Writer<'b> {
         /// Writes the bytes of a number. They are passed in registers, which makes calls shorter than those of
         /// [`put`](Self::put).
         pub(crate) fn number<const N: usize>(&mut self, bytes: [u8; N]) {
-            if let Some(out) = self.run(N).first_chunk_mut() {
-                *out = bytes;
+            if self.prefixed(bytes, 0).is_none() {
+                self.skip(N);
             }
         }
     }

@@ -1,11 +1,10 @@
 //! Reads and writes arrays.
 
 use super::{Array, EncodedArray};
-use crate::error::ErrorKind;
 use crate::message::{FieldType, pass_elements};
 use crate::schema::{FieldId, FieldSchema, Kind, Type};
 use crate::wire::{AnyVersion, Context, ElementCode, Elements, Extent, Reader};
-use crate::wire::{VersionSet, Writer, after_numbers, short_length, split_length};
+use crate::wire::{VersionSet, Writer, after_null, after_numbers, short_length, split_count};
 use core::any::Any;
 use core::panic::RefUnwindSafe;
 
@@ -47,31 +46,37 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
         {
             return;
         }
-        if T::SIZE != 0 {
-            return writer.apart(|writer| Self::write_any(this, writer, cx, field));
-        }
-        // Inlined, so that the constants in the caller's elements fold away.
         match this {
-            Some(Self::Items(items)) => Self::write_counted::<V>(items, writer, cx, field),
-            Some(Self::Encoded(encoded)) => {
-                writer.apart(|writer| Self::write_decoded::<V>(encoded, writer, cx, field))
+            _ if T::SIZE != 0 => {
+                writer.apart(|writer| Self::write_numbers(this, writer, cx, field))
             }
+            // Inlined, so that the constants in the caller's elements fold away.
+            Some(Self::Items(items)) => Self::write_items::<V>(items, writer, cx, field),
+            Some(Self::Encoded(encoded)) => writer.apart(|writer| {
+                encoded.write(writer, cx, field, ReadOne::<T::With<'static>>::copy::<V>)
+            }),
             None => writer.count::<V>(None, cx, field),
         }
     }
 
     #[inline(always)]
     fn pass<V: VersionSet>(bytes: &[u8], cx: Context) -> Option<&[u8]> {
-        if T::SIZE == 0 {
-            return pass_array::<V, T>(bytes, cx);
+        if T::SIZE != 0 && V::FLEXIBLE.is_none() {
+            return after_numbers(bytes, cx, T::SIZE);
         }
-        // With only one form of lengths, the code for few numbers is hardly longer than a call.
-        if V::FLEXIBLE.is_some()
-            && let Some((count, rest)) = short_length(bytes, Extent::array(0), cx)
-        {
-            return rest.get(count * T::SIZE..);
+        // With only one form of lengths, the code for a short count is hardly longer than a call. The small variant
+        // then leaves arrays of more than 126 elements to reading.
+        let (count, rest) = match V::FLEXIBLE {
+            Some(_) => short_length(bytes, Extent::array(0), cx)
+                .or_else(|| Some((0, after_null(bytes, Extent::array(0), cx)?)))
+                .or_else(|| shortcut!(split_count(bytes, cx)))?,
+            None => split_count(bytes, cx)?,
+        };
+        if T::SIZE != 0 {
+            rest.get(count * T::SIZE..)
+        } else {
+            pass_elements::<V, T>(rest, count, cx)
         }
-        after_numbers(bytes, cx, T::SIZE)
     }
 
     fn is(&self, other: &Self) -> bool {
@@ -90,10 +95,10 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
 
     /// Returns the functions for the elements, in the versions `V`.
     const fn code<V: VersionSet>() -> ElementCode {
-        let read: Option<&(dyn Any + Send + Sync + RefUnwindSafe)> = if Self::IS_OF_NUMBERS {
+        let read = if Self::IS_OF_NUMBERS {
             None
         } else {
-            Some(const { &ReadOne::<T::With<'static>>(read_one::<V, T::With<'static>>) })
+            Some(ReadOne::<T::With<'static>>::erased::<V>())
         };
         let check = |reader: &mut Reader<'_>, cx, field| {
             if !Self::IS_OF_NUMBERS {
@@ -109,7 +114,7 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
         }
     }
 
-    /// Reads an array. For null, and if the read fails, it is empty and has the context `cx`.
+    /// Reads an array. For null, it is empty and has the context `cx`, which the elements of other arrays never have.
     #[inline(always)]
     fn read_encoded<V: VersionSet>(
         reader: &mut Reader<'a>,
@@ -148,52 +153,26 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
 
     /// Writes an array with elements of fixed size, or null.
     #[inline(never)]
-    fn write_any(this: Option<&Self>, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+    fn write_numbers(this: Option<&Self>, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        writer.count::<AnyVersion>(this.map(Self::len), cx, field);
         match this {
-            Some(Self::Items(items)) => Self::write_counted::<AnyVersion>(items, writer, cx, field),
-            Some(Self::Encoded(encoded)) => {
-                Self::write_decoded::<AnyVersion>(encoded, writer, cx, field)
+            Some(Self::Items(items)) => {
+                if let Some(out) = writer.take(items.len().saturating_mul(T::SIZE)) {
+                    T::write_all(items, out);
+                }
             }
-            None => writer.count::<AnyVersion>(None, cx, field),
+            Some(Self::Encoded(encoded)) if Self::IS_OF_NUMBERS => {
+                writer.put(encoded.elements.bytes)
+            }
+            // A decoded `bool` can have other bytes than 0 and 1.
+            Some(array) => {
+                array.iter().for_each(|value| value.write::<AnyVersion>(writer, cx, field))
+            }
+            None => {}
         }
     }
 
-    /// Writes the count and the elements of a decoded array, which it encodes again if their bytes could differ.
-    #[inline(never)]
-    fn write_decoded<V: VersionSet>(
-        encoded: &EncodedArray<'_>,
-        writer: &mut Writer<'_>,
-        cx: Context,
-        field: FieldId,
-    ) {
-        let Some(read) = encoded.write(writer, cx, field) else { return };
-        if Self::IS_OF_NUMBERS {
-            return;
-        }
-        // `code` has stored this very type. Only its lifetime can have become shorter, and that is not part of the cast.
-        let Some(ReadOne(read)) = read.downcast_ref::<ReadOne<T::With<'static>>>() else {
-            return writer.fail(ErrorKind::Structure, field);
-        };
-        let Elements { bytes, count, cx: from } = encoded.elements;
-        let mut reader = Reader::new(bytes);
-        for _ in 0..count {
-            read(&mut reader, from, FieldId::NONE).write::<V>(writer, cx.element(), field);
-        }
-    }
-
-    /// Writes the count and the caller's elements.
-    #[inline(always)]
-    fn write_counted<V: VersionSet>(
-        items: &[T],
-        writer: &mut Writer<'_>,
-        cx: Context,
-        field: FieldId,
-    ) {
-        writer.count::<V>(Some(items.len()), cx, field);
-        Self::write_items::<V>(items, writer, cx.element(), field);
-    }
-
-    /// Writes the caller's elements without their count.
+    /// Writes the count and the caller's elements, which have no fixed size.
     #[inline(always)]
     fn write_items<V: VersionSet>(
         items: &[T],
@@ -201,12 +180,9 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
         cx: Context,
         field: FieldId,
     ) {
-        if T::SIZE == 0 {
-            for item in items {
-                item.write::<V>(writer, cx, field);
-            }
-        } else if let Some(out) = writer.take(items.len().saturating_mul(T::SIZE)) {
-            T::write_all(items, out);
+        writer.count::<V>(Some(items.len()), cx, field);
+        for item in items {
+            item.write::<V>(writer, cx.element(), field);
         }
     }
 
@@ -223,7 +199,7 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
         if T::SIZE != 0 {
             T::write_all(items, writer.short_value(Extent::array(0), items.len(), T::SIZE, cx)?);
         } else {
-            Self::write_counted::<V>(items, writer, cx, field);
+            Self::write_items::<V>(items, writer, cx, field);
         }
         Some(())
     }
@@ -232,48 +208,58 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
 impl<'a> EncodedArray<'a> {
     tuned! {
         fn read(reader: &mut Reader<'a>, code: &'static ElementCode, cx: Context, field: FieldId) -> Self {
-            let elements = reader.elements(code, cx, field);
-            Self { elements: elements.unwrap_or(Elements { bytes: &[], count: 0, cx }), code: Some(code) }
+            Self { elements: reader.elements(code, cx, field), code: Some(code) }
         }
     }
 
-    /// Writes the count. Also writes the elements if their bytes are right in `cx`, and otherwise returns their [`ReadOne`].
+    /// Writes the count and the elements. Copies their bytes if those are right in `cx`, and otherwise calls `copy` for each.
     #[inline(never)]
-    fn write(
-        &self,
-        writer: &mut Writer<'_>,
-        cx: Context,
-        field: FieldId,
-    ) -> Option<&'static dyn Any> {
-        writer.count::<AnyVersion>(Some(self.elements.count as usize), cx, field);
-        if let Some(read) = self.code.and_then(|code| code.read)
-            && self.elements.cx != cx.element().trusted()
-        {
-            return Some(read);
+    fn write(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId, copy: CopyOne) {
+        let Elements { bytes, count, cx: from } = self.elements;
+        writer.count::<AnyVersion>(Some(count as usize), cx, field);
+        match self.code.and_then(|code| code.read) {
+            Some(read) if from != cx.element().trusted() => {
+                let mut source = Copying { reader: Reader::new(bytes), cx: from, read };
+                (0..count).for_each(|_| copy(&mut source, writer, cx.element(), field));
+            }
+            _ => writer.put(bytes),
         }
-        writer.put(self.elements.bytes);
-        None
     }
 }
 
-/// Returns the bytes after an array of `T`, or after null.
-#[inline(always)]
-fn pass_array<'a, 'i, V: VersionSet, T: FieldType<'a>>(
-    bytes: &'i [u8],
+/// A function that reads the next element of a decoded array, and writes it in another context.
+type CopyOne = fn(&mut Copying<'_>, &mut Writer<'_>, Context, FieldId);
+
+/// The elements of a decoded array that are left to write.
+struct Copying<'a> {
+    reader: Reader<'a>,
     cx: Context,
-) -> Option<&'i [u8]> {
-    let (count, rest) = split_length(bytes, Extent::array(0), cx)?;
-    pass_elements::<V, T>(rest, count, cx)
+    /// The [`ReadOne`] of their type.
+    read: &'static dyn Any,
 }
 
 /// The function that reads an element. A decoded array points to it and not to the code that writes, so that programs which
 /// only decode a message do not link its encoder.
 struct ReadOne<T: FieldType<'static>>(for<'b> fn(&mut Reader<'b>, Context, FieldId) -> T::With<'b>);
 
-fn read_one<'b, V: VersionSet, T: FieldType<'static>>(
-    reader: &mut Reader<'b>,
-    cx: Context,
-    field: FieldId,
-) -> T::With<'b> {
-    T::With::read::<V>(reader, cx, field)
+impl<T: FieldType<'static> + 'static> ReadOne<T> {
+    /// Returns the function for the versions `V`, in the form in which a decoded array keeps it.
+    const fn erased<V: VersionSet>() -> &'static (dyn Any + Send + Sync + RefUnwindSafe) {
+        const { &Self(|reader, cx, field| T::With::read::<V>(reader, cx, field)) }
+    }
+
+    /// Implements [`CopyOne`] for the versions `V`.
+    fn copy<V: VersionSet>(
+        from: &mut Copying<'_>,
+        writer: &mut Writer<'_>,
+        cx: Context,
+        field: FieldId,
+    ) {
+        // The array has stored this very type. Only its lifetime can have become shorter, and that is not part of the cast.
+        let read = from.read.downcast_ref::<Self>();
+        debug_assert!(read.is_some(), "the elements were decoded as another type");
+        if let Some(Self(read)) = read {
+            read(&mut from.reader, from.cx, FieldId::NONE).write::<V>(writer, cx, field);
+        }
+    }
 }

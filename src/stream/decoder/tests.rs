@@ -20,7 +20,7 @@ fn comparable(kind: EventKind<'_>) -> (EventKind<'_>, u64) {
 }
 
 #[test]
-fn quick_and_pass_agree_with_step() {
+fn skipping_agrees_with_reading_each_event() {
     for_each_body(|new, body, rng| {
         let (mut tested, mut plain) = (new.clone(), new.clone());
         let size = rng.choice([1, 7, 64, usize::MAX]).unwrap();
@@ -76,7 +76,7 @@ fn pass_leaves_out_no_wanted_field() {
 }
 
 #[test]
-fn step_reads_the_same_from_any_chunks() {
+fn events_are_the_same_from_any_chunks() {
     for_each_body(|new, body, rng| {
         let [whole, split] = [usize::MAX, rng.usize(1..=9)].map(|size| {
             let (mut decoder, mut events) = (new.clone(), Vec::new());

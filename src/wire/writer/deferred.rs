@@ -19,7 +19,11 @@ impl Writer<'_> {
     ) {
         // Leaves room for the shortest form of the length.
         let mut content = Writer { rest: &mut *self.rest, room: self.room };
-        content.raw_length(extent, 0, cx);
+        if cx.is_flexible() {
+            content.number([0]);
+        } else {
+            content.number([0; 4]);
+        }
         let length = write(&mut content);
         let left = content.rest.len();
         if length > extent.limit() as usize {
@@ -54,11 +58,15 @@ impl Writer<'_> {
     tuned! {
         /// Like [`end_classic`](Self::end_classic), but moves the content if the length takes more than one byte.
         fn end_compact(&mut self, length: usize, left: usize) {
+            if length < 0x7f {
+                if let Some(out) = self.rest.first_mut() {
+                    *out = length as u8 + 1;
+                }
+                return self.leave(left);
+            }
             let value = u64::from(length as u32) + 1;
             let (size, end) = (varint::len(value), self.rest.len() - left);
-            if size > 1 {
-                move_within(self.rest, 1..end, size);
-            }
+            move_within(self.rest, 1..end, size);
             varint::put(self.rest, value);
             self.leave(left);
             self.skip(size - 1);
@@ -110,8 +118,8 @@ impl Writer<'_> {
     }
 
     tuned! {
-        /// Moves past `len` bytes that have been written in place.
-        fn skip(&mut self, len: usize) {
+        /// Moves past `len` bytes that have been written in place, or that do not fit.
+        pub(super) fn skip(&mut self, len: usize) {
             self.take(len);
         }
     }
