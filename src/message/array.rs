@@ -1,7 +1,8 @@
 //! Arrays: elements to encode, or checked bytes whose elements are decoded during iteration.
 
-// `field_type` reads and writes an array, and `iter` iterates over its elements.
+// `field_type` reads and writes an array, with the help of `encoded`, and `iter` iterates over its elements.
 
+mod encoded;
 mod field_type;
 mod iter;
 

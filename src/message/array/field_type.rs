@@ -1,12 +1,11 @@
 //! Reads and writes arrays.
 
+use super::encoded::ReadOne;
 use super::{Array, EncodedArray};
 use crate::message::{FieldType, pass_elements};
 use crate::schema::{FieldId, FieldSchema, Kind, Type};
-use crate::wire::{AnyVersion, Context, ElementCode, Elements, Extent, Reader};
+use crate::wire::{AnyVersion, Context, ElementCode, Extent, Reader};
 use crate::wire::{VersionSet, Writer, after_null, after_numbers, short_length, split_count};
-use core::any::Any;
-use core::panic::RefUnwindSafe;
 
 impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
     const TYPE: Type = T::TYPE.array();
@@ -41,17 +40,25 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
         cx: Context,
         field: FieldId,
     ) {
-        if let Some(Self::Items(items)) = this
-            && let Some(()) = shortcut!(Self::write_inline::<V>(items, writer, cx, field))
+        if T::SIZE != 0
+            && let Some(Self::Items(items)) = this
+            && let Some(out) =
+                shortcut!(writer.short_value(Extent::array(0), items.len(), T::SIZE, cx))
         {
-            return;
+            // Without this fast path, encoding a Metadata response takes about 8 % more instructions.
+            return T::write_all(items, out);
         }
         match this {
             _ if T::SIZE != 0 => {
                 writer.apart(|writer| Self::write_numbers(this, writer, cx, field))
             }
             // Inlined, so that the constants in the caller's elements fold away.
-            Some(Self::Items(items)) => Self::write_items::<V>(items, writer, cx, field),
+            Some(Self::Items(items)) => {
+                writer.count::<V>(Some(items.len()), cx, field);
+                for item in *items {
+                    item.write::<V>(writer, cx.element(), field);
+                }
+            }
             Some(Self::Encoded(encoded)) => writer.apart(|writer| {
                 encoded.write(writer, cx, field, ReadOne::<T::With<'static>>::copy::<V>)
             }),
@@ -169,97 +176,6 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
                 array.iter().for_each(|value| value.write::<AnyVersion>(writer, cx, field))
             }
             None => {}
-        }
-    }
-
-    /// Writes the count and the caller's elements, which have no fixed size.
-    #[inline(always)]
-    fn write_items<V: VersionSet>(
-        items: &[T],
-        writer: &mut Writer<'_>,
-        cx: Context,
-        field: FieldId,
-    ) {
-        writer.count::<V>(Some(items.len()), cx, field);
-        for item in items {
-            item.write::<V>(writer, cx.element(), field);
-        }
-    }
-
-    /// Fast path: writes an array with the caller's elements, without a function call. Returns `None` without
-    /// writing if the elements have a fixed size, and there are more than 126 of them or they do not fit.
-    // Without it for arrays of numbers, encoding a Metadata response takes about 8 % more instructions.
-    #[inline(always)]
-    fn write_inline<V: VersionSet>(
-        items: &[T],
-        writer: &mut Writer<'_>,
-        cx: Context,
-        field: FieldId,
-    ) -> Option<()> {
-        if T::SIZE != 0 {
-            T::write_all(items, writer.short_value(Extent::array(0), items.len(), T::SIZE, cx)?);
-        } else {
-            Self::write_items::<V>(items, writer, cx, field);
-        }
-        Some(())
-    }
-}
-
-impl<'a> EncodedArray<'a> {
-    tuned! {
-        fn read(reader: &mut Reader<'a>, code: &'static ElementCode, cx: Context, field: FieldId) -> Self {
-            Self { elements: reader.elements(code, cx, field), code: Some(code) }
-        }
-    }
-
-    /// Writes the count and the elements. Copies their bytes if those are right in `cx`, and otherwise calls `copy` for each.
-    #[inline(never)]
-    fn write(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId, copy: CopyOne) {
-        let Elements { bytes, count, cx: from } = self.elements;
-        writer.count::<AnyVersion>(Some(count as usize), cx, field);
-        match self.code.and_then(|code| code.read) {
-            Some(read) if from != cx.element().trusted() => {
-                let mut source = Copying { reader: Reader::new(bytes), cx: from, read };
-                (0..count).for_each(|_| copy(&mut source, writer, cx.element(), field));
-            }
-            _ => writer.put(bytes),
-        }
-    }
-}
-
-/// A function that reads the next element of a decoded array, and writes it in another context.
-type CopyOne = fn(&mut Copying<'_>, &mut Writer<'_>, Context, FieldId);
-
-/// The elements of a decoded array that are left to write.
-struct Copying<'a> {
-    reader: Reader<'a>,
-    cx: Context,
-    /// The [`ReadOne`] of their type.
-    read: &'static dyn Any,
-}
-
-/// The function that reads an element. A decoded array points to it and not to the code that writes, so that programs which
-/// only decode a message do not link its encoder.
-struct ReadOne<T: FieldType<'static>>(for<'b> fn(&mut Reader<'b>, Context, FieldId) -> T::With<'b>);
-
-impl<T: FieldType<'static> + 'static> ReadOne<T> {
-    /// Returns the function for the versions `V`, in the form in which a decoded array keeps it.
-    const fn erased<V: VersionSet>() -> &'static (dyn Any + Send + Sync + RefUnwindSafe) {
-        const { &Self(|reader, cx, field| T::With::read::<V>(reader, cx, field)) }
-    }
-
-    /// Implements [`CopyOne`] for the versions `V`.
-    fn copy<V: VersionSet>(
-        from: &mut Copying<'_>,
-        writer: &mut Writer<'_>,
-        cx: Context,
-        field: FieldId,
-    ) {
-        // The array has stored this very type. Only its lifetime can have become shorter, and that is not part of the cast.
-        let read = from.read.downcast_ref::<Self>();
-        debug_assert!(read.is_some(), "the elements were decoded as another type");
-        if let Some(Self(read)) = read {
-            read(&mut from.reader, from.cx, FieldId::NONE).write::<V>(writer, cx, field);
         }
     }
 }
