@@ -58,7 +58,7 @@ impl<'r, 'a> Reading<'r, 'a> {
         self.cx.is_flexible() && !self.reader.__has_no_tags()
     }
 
-    /// Calls `read`, which is not inlined, to read the tagged fields.
+    /// Calls `read` to read the tagged fields.
     #[inline(always)]
     pub fn tags(self, read: impl FnOnce(&mut Reader<'a>) -> TaggedFields<'a>) -> TaggedFields<'a> {
         self.reader.apart(read)

@@ -135,7 +135,7 @@ impl Fault {
                     _ => ErrorKind::Truncated { need, remaining },
                 };
             }
-            What::Count(kind) => reader.skip_length(Extent::of(kind, true), cx).map(|_| ()),
+            What::Count(kind) => reader.length(Extent::of(kind, true), cx).map(|_| ()),
             What::TagSize(tag) => return ErrorKind::TagSize { tag: u32::from(tag) },
             What::TagAtDefault(tag) => return ErrorKind::TagAtDefault { tag: u32::from(tag) },
             What::TagCount

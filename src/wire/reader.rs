@@ -45,7 +45,14 @@ impl<'a> Reader<'a> {
     /// Keeps an error located at the start of `at`, unless the reader has kept an earlier error.
     #[inline(always)]
     pub(crate) fn fail(&mut self, at: &'a [u8], what: What, cx: Context, field: FieldId) {
-        self.apart(|reader| reader.keep(at, Fault::new(what, cx, field)));
+        self.apart(|reader| reader.keep_new(at, what, cx, field));
+    }
+
+    // Inlined into fast code, this would compute each possible fault before the caller's loop.
+    general! {
+        fn keep_new(&mut self, at: &'a [u8], what: What, cx: Context, field: FieldId) {
+            self.keep(at, Fault::new(what, cx, field));
+        }
     }
 
     #[cold]
@@ -226,7 +233,7 @@ impl<'a> Reader<'a> {
 
     /// Reads the length of a string, bytes or records, or the count of an array. Returns `None` for
     /// null.
-    #[inline(always)]
+    #[inline(never)]
     pub(crate) fn length(
         &mut self,
         extent: Extent,
@@ -251,22 +258,7 @@ impl<'a> Reader<'a> {
         };
         // Messages are never longer than `u32::MAX` bytes: the size of a frame is an `i32`.
         let remaining = self.rest.len() as u32;
-        let is_good = || length >= 0 && extent.fits(length as u32, remaining);
-        match shortcut!(is_good().then_some(length as usize)) {
-            Some(length) => Ok(Some(length)),
-            None => extent.check(length, cx, remaining).map(|length| length.map(|n| n as usize)),
-        }
-    }
-
-    /// Reads a length or count as [`length`](Self::length) does, but is not inlined. For callers to which
-    /// code size matters more than speed.
-    #[inline(never)]
-    pub(super) fn skip_length(
-        &mut self,
-        extent: Extent,
-        cx: Context,
-    ) -> Result<Option<usize>, ErrorKind> {
-        self.length(extent, cx)
+        extent.check(length, cx, remaining).map(|length| length.map(|n| n as usize))
     }
 
     /// Reads the length and the bytes of a string, bytes or records. Returns `None` for null, and if the read
@@ -304,7 +296,7 @@ impl<'a> Reader<'a> {
         field: FieldId,
     ) -> Option<usize> {
         let start = self.rest;
-        self.skip_length(extent, cx).unwrap_or_else(|_| {
+        self.length(extent, cx).unwrap_or_else(|_| {
             self.fail(start, what, cx, field);
             None
         })
