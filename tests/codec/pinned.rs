@@ -1,5 +1,6 @@
 //! Messages with pinned versions have the same bytes, values and errors as those with a version at run time.
 
+mod base;
 mod borrowed;
 mod compose;
 mod defaults;
