@@ -70,6 +70,8 @@ pub const WALK: &str = "walk";
 pub const WALK_VISIT: &str = "walk-visit";
 /// Encodes values. The result is the number of bytes.
 pub const ENCODE: &str = "encode";
+/// Decodes a message, and encodes it with other hosts. The result is the number of bytes.
+pub const REWRITE: &str = "rewrite";
 /// Builds a batch of records. The result is the number of records.
 pub const BUILD: &str = "build";
 /// Only computes the CRC. For a single batch, the result is the CRC.

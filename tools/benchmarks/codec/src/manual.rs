@@ -1,16 +1,17 @@
 //! Prints the comparisons with the peers as `docs/performance.md` shows them. Rows whose cases were not measured are
 //! left out.
 
-use crate::case::{BUILD, COMPRESS, DECOMPRESS, ENCODE, VISIT};
+use crate::case::{BUILD, COMPRESS, DECOMPRESS, ENCODE, REWRITE, VISIT};
 use crate::comparison::Comparison;
 use crate::samples::{CONTENTS, LARGE_BATCH, USUAL_BATCH, compression_name};
 use crate::table::time;
 use crate::{Measured, headline};
 
 /// The rows of the table of messages: their text, message and work.
-const MESSAGES: [(&str, &str, &str); 10] = [
+const MESSAGES: [(&str, &str, &str); 11] = [
     ("Read a Metadata response of 2,654 bytes", "metadata", VISIT),
     ("Write it", "metadata", ENCODE),
+    ("Read it, and write it with other hosts", "metadata", REWRITE),
     ("Read a Produce request with one record", "produce", VISIT),
     ("Write it", "produce", ENCODE),
     ("Write one around an encoded batch of 111 KB", "produce-1000", ENCODE),

@@ -32,6 +32,9 @@ pub const SUBSCRIPTION: i16 = 3;
 /// The names of the Fetch responses of 1 MB, whose cases also read the records.
 pub const WHOLE_FETCHES: [&str; 2] = ["fetch-100", "fetch-1000"];
 
+/// The host that a proxy writes in place of those of the brokers.
+pub const PROXY: &str = "proxy.kafka.internal";
+
 /// Returns the version and the bytes of a message. `message` is its name in the cases, such as
 /// `metadata`.
 ///

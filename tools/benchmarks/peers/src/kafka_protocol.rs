@@ -2,7 +2,7 @@
 //! is faster depends on the message, so messages have cases for both.
 
 use bytes::Bytes;
-use kafka_codec_benches::case::{BUILD, Case, Cases, DECODE, ENCODE, VISIT};
+use kafka_codec_benches::case::{BUILD, Case, Cases, DECODE, ENCODE, REWRITE, VISIT};
 use kafka_codec_benches::shapes::{Sample, record_count};
 use kafka_codec_benches::visit::{Sum, Visit};
 use kafka_codec_benches::{
@@ -31,6 +31,7 @@ pub fn add(all: &mut Vec<Case>, batches: &[Sample]) {
     for message in ["metadata", "metadata-100k"] {
         typed::<MetadataResponse>(all, message, |body| visit_metadata!(body));
     }
+    rewrite(all, "metadata");
     typed::<ApiVersionsResponse>(all, "api-versions", |body| visit_api_versions!(body));
     for message in ["produce", "produce-1000"] {
         typed::<ProduceRequest>(all, message, |body| visit_produce!(body, length));
@@ -79,6 +80,21 @@ where
     let again = input.clone();
     cases.add(DECODE, move || black_box(&decode(&again)).as_ref().map_or(0, |_| size as u64));
     cases.add(VISIT, move || decode(&input).map_or(0, |body| visit(&body)));
+}
+
+fn rewrite(all: &mut Vec<Case>, message: &'static str) {
+    let (version, bytes) = samples::encoded(message);
+    let (input, mut buffer) = (Bytes::from_static(bytes), Vec::with_capacity(bytes.len()));
+    Cases { all, codec: CODEC, message, size: bytes.len() }.add(REWRITE, move || {
+        let Ok(mut body) = MetadataResponse::decode(&mut black_box(&input).clone(), version) else {
+            return 0;
+        };
+        for broker in &mut body.brokers {
+            broker.host = StrBytes::from_static_str(samples::PROXY);
+        }
+        buffer.clear();
+        body.encode(black_box(&mut buffer), version).map_or(0, |()| buffer.len() as u64)
+    });
 }
 
 fn length(records: &Option<Bytes>) -> usize {
