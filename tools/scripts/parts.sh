@@ -178,7 +178,7 @@ part_hosts() {
         "${packages[@]}" --all-features --lib --bins --examples -- -D warnings
 }
 
-# All tests of the codec as firmware has it: the small variant, the default checksum, and no debug assertions.
+# All tests of the codec as firmware has it: the small variant, and no debug assertions.
 part_small() {
     local enabled
     enabled=$(cargo tree --locked --depth 0 --format '{f}' | sed -n '1s/,/\n/gp')
