@@ -3,6 +3,7 @@
 use super::{Decoder, Scratch, Step};
 use crate::error::{ErrorKind, Result};
 use crate::stream::{Event, EventKind};
+use crate::tuning::INLINES_EVENTS;
 
 impl Decoder {
     /// Reads the next event as [`next`](Self::next) does, but treats a tagged field that exists only in other
@@ -16,12 +17,17 @@ impl Decoder {
     // A flag in the decoder would take flash in every program. This function takes none unless it is used.
     #[inline(always)]
     pub fn next_tolerant<'i>(&mut self, input: &mut &'i [u8]) -> Result<Option<Event<'_, 'i>>> {
-        self.next_with(input, Self::general_tolerant)
+        // With only one call here, the caller needs stack for only one event.
+        let quick = if INLINES_EVENTS { self.next_quick(input) } else { None };
+        self.next_with(input, quick, Self::general_tolerant)
     }
 
     /// Calls [`general`](Self::general), and resumes after each tag of another version.
     #[inline(never)]
     fn general_tolerant<'i>(&mut self, input: &mut &'i [u8]) -> Option<EventKind<'i>> {
+        if !INLINES_EVENTS && let Some(kind) = self.next_quick(input) {
+            return Some(kind);
+        }
         if self.step == Step::Failed {
             return None;
         }
