@@ -10,7 +10,7 @@ impl PartialEq for Decoder {
         let depth = usize::from(self.level);
         let payload = |of: &Self| if of.step == Step::Payload { of.payload } else { 0 };
         (self.level, self.len, self.left) == (other.level, other.len, other.left)
-            && (self.step, self.skip, self.cx) == (other.step, other.skip, other.cx)
+            && (self.step, self.skip, self.cx()) == (other.step, other.skip, other.cx())
             && payload(self) == payload(other)
             && self.kept() == other.kept()
             && self.at == other.at

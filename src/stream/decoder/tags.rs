@@ -8,7 +8,7 @@ use crate::wire::check_tag_count;
 impl Decoder {
     /// Reads the number of tagged fields. It is 0 in versions without tagged fields.
     pub(super) fn tag_count(&mut self, input: &mut &[u8]) -> Read<u32> {
-        if !self.cx.is_flexible() {
+        if !self.cx().is_flexible() {
             return Some(0);
         }
         let (count, size) = self.uvarint(input)?;
@@ -36,10 +36,10 @@ impl Decoder {
             None => (self.at.elements != 0).then_some(self.at.count),
         };
         let kind = match self.at.of.tagged(tag) {
-            _ if !self.cx.is_lenient() && last.is_some_and(|last| tag <= last) => {
+            _ if !self.cx().is_lenient() && last.is_some_and(|last| tag <= last) => {
                 ErrorKind::TagOrder { tag }
             }
-            Some((_, row)) if !row.versions().contains(self.cx.version()) => {
+            Some((_, row)) if !row.versions().contains(self.cx().version()) => {
                 ErrorKind::TagVersion { tag }
             }
             known => {
@@ -61,7 +61,7 @@ impl Decoder {
     pub(super) fn tag_size(&mut self, input: &mut &[u8]) -> Read<Option<u32>> {
         let (length, size) = self.uvarint(input)?;
         let is_known = self.at.index != FieldId::UNKNOWN;
-        if length > self.left && (!is_known || !self.cx.is_lenient()) {
+        if length > self.left && (!is_known || !self.cx().is_lenient()) {
             let kind = ErrorKind::LengthBeyondEnd { length, remaining: self.left };
             return self.fault(kind, size);
         }
@@ -76,7 +76,7 @@ impl Decoder {
 
     pub(super) fn tag_end(&mut self) -> Read<()> {
         if let Some(tag) = self.at.row().and_then(FieldSchema::tag)
-            && !self.cx.is_lenient()
+            && !self.cx().is_lenient()
         {
             let tag = u32::from(tag);
             if self.left != self.at.tag_end {
