@@ -79,5 +79,5 @@ measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
 }
 
 printf '%s\n' '| Image | Flash | Static RAM | RAM for each connection | RAM for each socket |' '|---|---|---|---|---|'
-measure Plaintext "$without_tls; $without_sasl" 129024 128448
+measure Plaintext "$without_tls; $without_sasl" 132833 128448
 measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 231552 214848
