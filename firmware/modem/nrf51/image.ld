@@ -18,6 +18,8 @@ stack_top = ORIGIN(STACK) + LENGTH(STACK);
 /* There is no heap, and no symbol `end` from which newlib could grow one. */
 SECTIONS
 {
+    /* The code is larger than the region before the store, so the modem's driver follows the store too. */
+    .driver : { *bg95.c.*(.text .text.*) } > CONSTANTS
     .text : { LONG(stack_top) KEEP(*(.vectors)) *(.text .text.*) } > FLASH
     .rodata : { *(.rodata .rodata.*) } > CONSTANTS
     .data : ALIGN(8) { data_start = .; *(.data .data.*) data_end = .; } > RAM AT > CONSTANTS
