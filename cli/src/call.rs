@@ -122,18 +122,11 @@ fn useful(api_key: ApiKey, version: i16) -> Json {
     }
 }
 
-/// Sets missing lists to null, which asks for everything. These lists have no preset, and Kafka's default is an empty list.
+/// Sets a missing list of topics to null, which asks for all. This list has no preset, and Kafka's default is an empty one.
 fn ask_for_all(api_key: ApiKey, version: i16, body: &mut Json) {
-    let (parents, list) = match (api_key, version) {
-        (ApiKey::METADATA, 1..) | (ApiKey::OFFSET_FETCH, 2..=7) => (None, "topics"),
-        (ApiKey::DESCRIBE_CONFIGS, _) => (Some("resources"), "configurationKeys"),
-        _ => return,
-    };
-    let parents = match parents {
-        Some(name) => body.get_mut(name).and_then(Json::as_array_mut).map(Vec::as_mut_slice),
-        None => Some(std::slice::from_mut(body)),
-    };
-    for parent in parents.into_iter().flatten().filter_map(Json::as_object_mut) {
-        parent.entry(list).or_insert(Json::Null);
+    if let (ApiKey::METADATA, 1..) | (ApiKey::OFFSET_FETCH, 2..=7) = (api_key, version)
+        && let Some(fields) = body.as_object_mut()
+    {
+        fields.entry("topics").or_insert(Json::Null);
     }
 }

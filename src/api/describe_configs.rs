@@ -31,7 +31,7 @@ mod request {
             /// Name of the resource, such as a topic name or a broker id as text.
             pub resource_name: &'a str = since(0),
             /// Keys to return; null returns every key.
-            pub configuration_keys: Option<Array<'a, &'a str>> = since(0).nullable_since(0),
+            pub configuration_keys: Option<Array<'a, &'a str>> = since(0).nullable_since(0).preset(None),
         }
     }
 }

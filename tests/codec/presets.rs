@@ -63,6 +63,18 @@ fn list_offsets_stops_at_open_transactions() {
 }
 
 #[test]
+fn describe_configs_asks_for_all_settings() {
+    use kafka_codec::api::describe_configs::*;
+    let resource = DescribeConfigsResource { resource_type: 2, ..Default::default() };
+    let resources = [compose!(DescribeConfigsResource { resource_type: 2 })];
+    let pinned = Pinned::<DescribeConfigsRequest<'_>, 1>::NEWEST;
+    let out = &mut [0xa5; 32];
+    let len = pinned.encode(compose!(DescribeConfigsRequest { resources }), out).unwrap();
+    assert_eq!(pinned.decode(&out[..len]).unwrap().resources.get(0), Some(resource));
+    assert_eq!(resource.configuration_keys, None);
+}
+
+#[test]
 fn a_version_that_cannot_stop_at_open_transactions_needs_kafkas_default() {
     let (pinned, out) = (Pinned::<ListOffsetsRequest<'_>, 1>::NEWEST, &mut [0; 16]);
     let refused = [
