@@ -1,8 +1,8 @@
 //! Connections over a transport: `Connection` over `embedded-io`, `AsyncConnection` over
 //! `embedded-io-async`.
 //!
-//! To set timeouts or to close the socket, use the transport itself. For the sockets of the standard library, and TLS streams
-//! over them, there is `StdStream`.
+//! To close the socket, use the transport itself. `Timed` adds a timeout to an async one. For the sockets of the standard library,
+//! and TLS streams over them, there is `StdStream`.
 //!
 //! The calls `find_leader`, `produce`, `deliver`, `produce_large`, `find_offset`, `fetch` and `download` each do a whole job for
 //! one partition. The other methods send any request, and the rest of this page is about those.
@@ -62,8 +62,9 @@
 
 // `connection` moves the bytes, `logins` and `requests` have the methods of both types of connections, and `tcp` the sockets
 // of the standard library. `upload` sends a request that is larger than the buffer, and `keep` copies a response of any size
-// into a vector. `events` reads a response field by field. `typed` gives the result of a future its type, and `no_flush` adapts
-// sockets whose `flush` waits. `calls` has the calls for one partition, with `producing` and `fetching` for their results.
+// into a vector. `events` reads a response field by field. `typed` gives the result of a future its type. `no_flush` adapts
+// sockets whose `flush` waits, and `timed` those without a timeout. `calls` has the calls for one partition, with `producing` and
+// `fetching` for their results.
 
 mod calls;
 mod connection;
@@ -78,6 +79,8 @@ mod producing;
 mod requests;
 #[cfg(feature = "std")]
 mod tcp;
+#[cfg(feature = "embedded-io-async")]
+mod timed;
 #[cfg(feature = "embedded-io-async")]
 mod typed;
 mod upload;
@@ -104,6 +107,8 @@ pub use producing::AsyncProducing;
 pub use producing::Producing;
 #[cfg(feature = "std")]
 pub use tcp::StdStream;
+#[cfg(feature = "embedded-io-async")]
+pub use timed::{Timed, TimedError};
 #[cfg(feature = "embedded-io-async")]
 pub use typed::Typed;
 #[cfg(feature = "embedded-io-async")]
@@ -184,6 +189,25 @@ impl<E> Error<E> {
             ) => Remedy::GiveUp,
             _ => Remedy::Locate,
         }
+    }
+
+    /// Returns `true` if the records themselves are refused: they are too large, are invalid for the topic, or have a timestamp that
+    /// is not accepted. Sending them again is of no use, but others would be stored. So a writer goes on after
+    /// [`clear`](crate::record::PartitionWriter::clear), which drops the whole batch, even if only one of its records is at fault.
+    ///
+    /// After any other error, keep the records. Even if the remedy is [`GiveUp`](Remedy::GiveUp), they are stored once someone
+    /// corrects the password or grants the permission.
+    #[must_use]
+    pub const fn refuses_records(&self) -> bool {
+        use ErrorCode::{InvalidRecord, InvalidTimestamp, MessageTooLarge, RecordListTooLarge};
+        let Self::Kafka(error) = self else { return false };
+        matches!(
+            error.kind,
+            ErrorKind::Batch(BatchFault::Timestamp)
+                | ErrorKind::Session(SessionFault::Refused(
+                    MessageTooLarge | RecordListTooLarge | InvalidRecord | InvalidTimestamp
+                ))
+        )
     }
 
     /// Returns the least time to wait before the next call, in milliseconds. It is 0 unless a [quota](ErrorKind::Throttled)

@@ -20,6 +20,7 @@ mod quotas;
 mod resources;
 mod responses;
 mod stock_clients;
+mod timed;
 mod writing;
 
 use broker::Broker;
