@@ -31,7 +31,10 @@ fuzz_target!(|input: &[u8]| {
         (outcome, stream(&body));
     // Only `stream` reads messages of magic 0 and 1.
     if !result.is_err_and(|error| error.kind == ErrorKind::Batch(BatchFault::Magic)) {
-        assert_eq!((offset, result), (stream_offset, stream_result));
+        assert_eq!(result, stream_result);
+        // If a batch with the right checksum cannot be read to its end, `stream` stays after the records that it has returned.
+        let has_kept = result.is_err() && verified.len() < expected.len() && offset < stream_offset;
+        assert!(offset == stream_offset || has_kept);
     }
     assert!(verified.len() == expected.len() || result.is_err() && verified.len() < expected.len());
     for (record, expected) in verified.into_iter().zip(expected) {

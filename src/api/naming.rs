@@ -62,11 +62,9 @@ impl fmt::Display for FieldName {
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.kind, field_name(self.field.bits())) {
-            // These errors are not about a byte.
-            (ErrorKind::Session(fault), None) => fault.fmt(f),
+            (_, None) | (ErrorKind::Throttled { .. }, _) => self.describe(f),
+            // This error is not about a byte.
             (ErrorKind::Session(fault), Some(name)) => write!(f, "field {name}: {fault}"),
-            (kind @ ErrorKind::Throttled { .. }, _) => kind.fmt(f),
-            (kind, None) => write!(f, "byte 0x{:04x}: {kind}", self.offset),
             (kind, Some(name)) => write!(f, "byte 0x{:04x}, field {name}: {kind}", self.offset),
         }
     }

@@ -33,6 +33,7 @@ pub(super) use leader::LeaderSearch;
 pub(super) use offset::OffsetReply;
 pub(super) use producer::ClusterReply;
 
+use super::submit::in_outgoing;
 use super::{BufferedSession, Encoded};
 use crate::error::{Error, ErrorKind, Result};
 use crate::message::Request;
@@ -52,15 +53,24 @@ pub(super) struct Calls {
     place: (i32, u32),
     /// A checksum of the id of the cluster that the connection leads to, once `deliver` has asked for it.
     cluster: Option<u32>,
+    /// `true` once the broker has refused the usual version of Fetch, since a topic is set to Zstandard.
+    #[cfg(feature = "zstd")]
+    needs_newer_fetch: bool,
 }
 
 impl Calls {
-    pub(super) const NONE: Self =
-        Self { scan: Scan::new(&[]), throttle: FieldId::NONE, place: (0, 0), cluster: None };
+    pub(super) const NONE: Self = Self {
+        scan: Scan::new(&[]),
+        throttle: FieldId::NONE,
+        place: (0, 0),
+        cluster: None,
+        #[cfg(feature = "zstd")]
+        needs_newer_fetch: false,
+    };
 
     /// Forgets what may be outdated on a new connection.
     pub(super) const fn restart(&mut self) {
-        self.cluster = None;
+        *self = Self::NONE;
     }
 }
 
@@ -142,7 +152,8 @@ impl<const N: usize> BufferedSession<'_, N> {
     ) -> Result<()> {
         let message = const { &M::SCHEMA };
         let header = self.header(message, pinned.version())?;
-        let written = pinned.write_request(&header, request, self.unsent.whole())?;
+        let written =
+            pinned.write_request(&header, request, self.unsent.whole()).map_err(in_outgoing)?;
         let correlation_id = self.add_call(Slot::of(message, &header), written.len, response)?;
         // Responses to Produce requests are small.
         if message.api_key != ApiKey::PRODUCE {

@@ -2,7 +2,7 @@
 
 use super::numbering::number;
 use super::{BufferedSession, Sent};
-use crate::error::{Result, SessionFault};
+use crate::error::{Error, Result, SessionFault, Subject};
 use crate::frame::{
     RequestHeader, WriteFields, Written, is_answered, request_message, write_request,
 };
@@ -46,7 +46,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         let (buffer, mut written) = (self.unsent.whole(), Written { len: 0, body_at: 0 });
         choose(message.api_key, common, &mut |version| {
             header.request_api_version = version;
-            written = write_request(message, &header, fields, buffer)?;
+            written = write_request(message, &header, fields, buffer).map_err(in_outgoing)?;
             topics(message, version, written.body(buffer))
         })?;
         self.encoded(message, &header, Ok(written))
@@ -122,7 +122,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         header: &RequestHeader<'_>,
         written: Result<Written>,
     ) -> Result<Encoded> {
-        let written = written?;
+        let written = written.map_err(in_outgoing)?;
         let is_answered = message.api_key != ApiKey::PRODUCE
             || is_answered(message, header.request_api_version, written.body(self.unsent.whole()));
         Ok(Encoded { slot: Slot::of(message, header), is_answered, len: written.len })
@@ -189,3 +189,9 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
 
 /// [`Topics::of`], or a function that finds no topics.
 type ReadTopics = fn(&MessageSchema, i16, &[u8]) -> Result<Topics>;
+
+/// Names the outgoing buffer in an error from encoding a request.
+#[inline]
+pub(super) const fn in_outgoing(error: Error) -> Error {
+    error.in_buffer(Subject::Outgoing)
+}

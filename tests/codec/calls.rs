@@ -13,6 +13,8 @@ mod damage;
 mod delivering;
 mod download;
 mod endings;
+mod ends;
+mod errors;
 mod fetch;
 mod interruptions;
 mod leaders;

@@ -7,6 +7,7 @@ use crate::compose;
 use crate::connection::{BufferedSession, Progress};
 use crate::error::{Error, ErrorCode, Result};
 use crate::record::Feed;
+use crate::schema::FieldId;
 use crate::stream::{Chunk, Scan};
 
 // Event Hubs has no later version.
@@ -25,10 +26,18 @@ pub(in crate::connection) struct Fetch<'t> {
     /// The number of responses that have left the reader at that offset.
     tries: u8,
     stage: Stage,
-    /// The committed end of the partition, once the response has told it.
-    end: Option<i64>,
-    /// `true` if the response has any bytes of records.
-    has_records: bool,
+    /// `true` if the last stable offset is one below the high watermark.
+    is_one_short: bool,
+    content: Content,
+}
+
+/// The most that the response has had so far.
+#[derive(Clone, Copy, PartialEq)]
+enum Content {
+    Nothing,
+    /// The partition, without any bytes of records.
+    Partition,
+    Records,
 }
 
 enum Stage {
@@ -47,18 +56,13 @@ impl<'t> Fetch<'t> {
             offset: 0,
             tries: 0,
             stage: Stage::Unsent,
-            end: None,
-            has_records: false,
+            is_one_short: false,
+            content: Content::Nothing,
         }
     }
 
     pub(in crate::connection) const fn is_unsent(&self) -> bool {
         matches!(self.stage, Stage::Unsent)
-    }
-
-    /// Returns `true` if the response says that no committed record has `offset` or a later one.
-    pub(in crate::connection) fn ends_before(&self, offset: i64) -> bool {
-        self.end.is_some_and(|end| (0..=offset).contains(&end))
     }
 
     pub(in crate::connection) fn submit<const N: usize>(
@@ -78,35 +82,36 @@ impl<'t> Fetch<'t> {
             isolation_level: IsolationLevel::READ_COMMITTED,
             topics: [compose!(FetchTopic { topic, partitions })],
         });
-        kafka.submit_call(FETCH, request, RESPONSE)?;
+        match () {
+            #[cfg(feature = "zstd")]
+            () if kafka.calls.needs_newer_fetch => {
+                pin!(FETCH, RESPONSE: 10 of FetchRequest);
+                kafka.submit_call(FETCH, request, RESPONSE)?;
+            }
+            () => kafka.submit_call(FETCH, request, RESPONSE)?,
+        }
         self.stage = Stage::Fields;
         self.offset = fetch_offset;
-        self.has_records = false;
+        self.content = Content::Nothing;
         Ok(())
     }
 
-    /// Returns `true` if the request has to be sent again, since the response that has ended leaves the reader at `offset`, before
-    /// the end of the partition.
+    /// Returns `true` if the request has to be sent again, since the response that has ended leaves the reader at `offset`, which
+    /// is before the end of the partition.
     ///
     /// # Errors
     /// [`ErrorCode::OffsetNotAvailable`] if that keeps happening.
     pub(in crate::connection) fn repeats(&mut self, offset: i64) -> Result<bool> {
-        if offset != self.offset || self.ends_before(offset) {
+        if offset != self.offset {
             return Ok(false);
         }
-        self.withdraw();
+        self.stage = Stage::Unsent;
         self.tries += 1;
         if self.tries == MAX_TRIES {
             self.tries = 0;
             return Err(ErrorCode::OffsetNotAvailable.into());
         }
         Ok(true)
-    }
-
-    /// Forgets a response that was of no use.
-    const fn withdraw(&mut self) {
-        self.stage = Stage::Unsent;
-        self.end = None;
     }
 
     /// Reads until `feed` has an item. The result is `false` at the end of the response.
@@ -118,16 +123,28 @@ impl<'t> Fetch<'t> {
         if let Stage::Failed(error) = self.stage {
             return Err(error);
         }
-        let progress =
-            self.read(kafka, feed).inspect_err(|error| self.stage = Stage::Failed(*error))?;
-        if matches!(progress, Progress::Done(false)) && !self.has_records {
+        let progress = self.read(kafka, feed);
+        // Kafka 3.9 sends a topic with `compression.type=zstd` only from version 10 on.
+        #[cfg(feature = "zstd")]
+        if let Err(error) = progress
+            && error.kind == Error::from(ErrorCode::UnsupportedCompressionType).kind
+            && !core::mem::replace(&mut kafka.calls.needs_newer_fetch, true)
+        {
+            self.stage = Stage::Unsent;
+            return Ok(Progress::Done(false));
+        }
+        let progress = progress.inspect_err(|error| self.stage = Stage::Failed(*error))?;
+        if matches!(progress, Progress::Done(false)) && self.content != Content::Records {
             // Above a quota, Kafka responds without the partition, and other brokers may respond without its records.
             if let Err(throttled) = kafka.check_quota() {
-                self.withdraw();
+                self.stage = Stage::Unsent;
+                *feed.end_mut() = -1;
                 feed.note_throttle();
                 return Err(throttled);
             }
-            self.end.ok_or(ErrorCode::UnknownTopicOrPartition)?;
+            if self.content == Content::Nothing {
+                return Err(ErrorCode::UnknownTopicOrPartition.into());
+            }
         }
         Ok(progress)
     }
@@ -141,8 +158,7 @@ impl<'t> Fetch<'t> {
         loop {
             if let Stage::Records = self.stage {
                 let room = kafka.arrived.capacity();
-                let end = self.end.unwrap_or(-1);
-                if kafka.scan_body(|scan, input| pass_records(feed, scan, input, room, end))? {
+                if kafka.scan_body(|scan, input| pass_records(feed, scan, input, room))? {
                     return Ok(Progress::Done(true));
                 } else if kafka.calls.scan.payload() > 0 {
                     return Ok(Progress::Waiting);
@@ -155,16 +171,25 @@ impl<'t> Fetch<'t> {
                 Next::End => return Ok(Progress::Done(false)),
             };
             let value = kafka.calls.scan.value();
-            // The last stable offset follows the high watermark, and is -1 if the broker does not know it.
-            if field == PartitionData::high_watermark
-                || field == PartitionData::last_stable_offset && value >= 0
-            {
-                self.end = Some(value);
-            } else if field == PartitionData::records {
-                self.stage = Stage::Records;
-                self.has_records = kafka.calls.scan.payload() > 0;
-            }
+            self.read_end(field, value, feed.end_mut());
             feed.read_number(field, value)?;
+        }
+    }
+
+    /// Takes the number or length of a field, and updates `end`, the committed end of the partition.
+    fn read_end(&mut self, field: FieldId, value: i64, end: &mut i64) {
+        if field == PartitionData::high_watermark {
+            self.is_one_short = false;
+            *end = value;
+        } else if field == PartitionData::last_stable_offset && value >= 0 {
+            self.is_one_short = end.wrapping_sub(value) == 1;
+            *end = value;
+        } else if field == PartitionData::records {
+            self.stage = Stage::Records;
+            self.content = if value > 0 { Content::Records } else { Content::Partition };
+            // The last stable offset of Event Hubs is that of its newest record, so only an empty response shows that nothing is
+            // there. Doubting a larger distance too would keep a loop from ending while transactions overlap.
+            *end = end.wrapping_add(i64::from(self.is_one_short && value > 0));
         }
     }
 }
@@ -175,11 +200,10 @@ fn pass_records(
     scan: &mut Scan,
     input: &mut &[u8],
     room: usize,
-    end: i64,
 ) -> Result<bool> {
     let bytes = input.get(..scan.payload() as usize).unwrap_or(input);
     let mut chunk = Chunk { bytes, is_first: false, left: scan.payload() - bytes.len() as u32 };
-    let has_item = feed.read_records(&mut chunk, room, end);
+    let has_item = feed.read_records(&mut chunk, room);
     scan.take(input, bytes.len() - chunk.bytes.len());
     has_item
 }

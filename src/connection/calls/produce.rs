@@ -4,8 +4,8 @@ use super::OffsetReply;
 use crate::api::constants::Acks;
 use crate::api::produce::*;
 use crate::compose;
-use crate::connection::BufferedSession;
-use crate::error::Result;
+use crate::connection::{BufferedSession, submit::in_outgoing};
+use crate::error::{BatchFault, Error, ErrorKind, Result};
 use crate::message::{Message, Records};
 use crate::pinned::{Nullable, Pinned, Source, gap, in_place};
 use crate::record::{BatchOptions, PartitionWriter, Record, ValueSum, encode_batch, large_batch};
@@ -17,6 +17,8 @@ pin!(PRODUCE, RESPONSE: 7 of ProduceRequest);
 
 /// The time for which the leader waits for the in-sync replicas.
 const TIMEOUT_MS: i32 = 10_000;
+
+const NO_DATE: Error = Error::new(ErrorKind::Batch(BatchFault::Timestamp), 0);
 
 impl OffsetReply {
     pub(in crate::connection) const PRODUCE: Self =
@@ -36,7 +38,12 @@ impl<const N: usize> BufferedSession<'_, N> {
         if records.peek().is_none() {
             return Ok(false);
         }
-        let batch = in_place(|space| encode_batch(BatchOptions::default(), &mut records, space));
+        let batch = in_place(|space| {
+            let mut are_safe = true;
+            let checked = (&mut records).inspect(|record| are_safe &= record.has_safe_timestamp());
+            let len = encode_batch(BatchOptions::default(), checked, space);
+            if are_safe { len } else { Err(NO_DATE) }
+        });
         self.submit_call(PRODUCE, request(topic, partition, batch), RESPONSE).map(|()| true)
     }
 
@@ -49,6 +56,9 @@ impl<const N: usize> BufferedSession<'_, N> {
         record: Record<'_>,
         value: ValueSum,
     ) -> Result<usize> {
+        if !record.has_safe_timestamp() {
+            return Err(NO_DATE);
+        }
         self.submit_with_gap(topic, partition, large_batch(BatchOptions::default(), record, value))
     }
 
@@ -72,7 +82,9 @@ impl<const N: usize> BufferedSession<'_, N> {
         let (message, mut places) = (const { &ProduceRequest::SCHEMA }, [Place::default()]);
         let header = self.header(message, PRODUCE.version())?;
         let (request, space) = (request(topic, partition, batch), self.unsent.whole());
-        let (written, _) = PRODUCE.write_request_with_gaps(&header, request, space, &mut places)?;
+        let (written, _) = PRODUCE
+            .write_request_with_gaps(&header, request, space, &mut places)
+            .map_err(in_outgoing)?;
         self.add_call(Slot::of(message, &header), written.len, RESPONSE)?;
         let [place] = places;
         Ok(place.at)

@@ -2,7 +2,7 @@
 
 use super::{Error, Result};
 use crate::connection::{BufferedSession, Encoded, Progress, Sent, Turn};
-use crate::error::{ErrorKind, SessionFault};
+use crate::error::{SessionFault, Subject};
 use crate::session::{ApiVersions, Session, fault};
 
 /// Defines a type of connection. `[async]` and `[.await]` are empty for the type that blocks. `pause` lets other
@@ -172,7 +172,7 @@ macro_rules! connection {
                 if space.is_empty() {
                     // Reading 0 bytes would look like the end of the stream.
                     let need = self.session.arrived.capacity() as u32 + 1;
-                    return Err(crate::Error::new(ErrorKind::BufferTooSmall { need }, 0).into());
+                    return Err(Subject::Incoming.too_small(need).into());
                 }
                 match self.io.read(space)$($await)* {
                     Ok(0) => Err(self.ended()),

@@ -16,8 +16,8 @@ macro_rules! cursors {
             ///
             /// No record is returned before a checksum has vouched for its bytes. So a batch that is larger than the connection's
             /// incoming buffer is fetched once to verify it, and once more for each 32 times that buffer. A larger buffer avoids
-            /// that, and so does [`without_crc_checks`](crate::record::PartitionReader::without_crc_checks). If a batch is damaged,
-            /// `next` fails, and the reader stays after the last record that was verified.
+            /// that, and so does [`without_crc_checks`](crate::record::PartitionReader::without_crc_checks). If a batch is damaged or
+            /// cannot be decompressed, `next` fails, and the reader stays after the last record that was verified.
             $fetching of $connection over $io, $async, $await, RecordFeed => StreamedRecord
         }
         cursor! {
@@ -111,7 +111,7 @@ macro_rules! cursor {
                     }
                     if self.kafka.until(|session| self.fetch.step(session, &mut self.feed))$($await)*? {
                         return Ok(Some(self.feed.take()?));
-                    } else if !self.fetch.repeats(self.feed.next_offset())? {
+                    } else if self.feed.is_at_end() || !self.fetch.repeats(self.feed.next_offset())? {
                         return Ok(None);
                     }
                 }
@@ -121,8 +121,22 @@ macro_rules! cursor {
             ///
             /// **That is also so at an open transaction,** even if records follow it. Call this after [`next`](Self::next) has
             /// returned `None`, which only means that this response has ended.
+            ///
+            /// Event Hubs states an end that is one too low, which looks like an open transaction of one record. So at such a
+            /// transaction, this is `true` only after a response without records.
             pub fn is_at_end(&self) -> bool {
-                self.fetch.ends_before(self.feed.next_offset())
+                self.feed.is_at_end()
+            }
+
+            /// Returns the offset after the committed records, or `None` until [`next`](Self::next) has got that from the broker.
+            /// It does no I/O.
+            ///
+            /// The lag is this offset minus the reader's [`next_offset`](crate::record::PartitionReader::next_offset). It is never
+            /// negative, and is 0 exactly if the reader [is at the end](Self::is_at_end). It also counts offsets without a record for
+            /// the program, such as the markers of transactions.
+            #[doc(alias("lag", "high_watermark"))]
+            pub fn end_offset(&self) -> Option<i64> {
+                self.feed.end_offset()
             }
 
             /// Counts the last item as handled, and frees the reader and the connection. It does no I/O.

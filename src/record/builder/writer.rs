@@ -1,7 +1,9 @@
 //! Keeps a batch until a broker has stored it.
 
 use super::{BatchBuilder, BatchOptions, seal};
-use crate::error::{BatchFault, Error, ErrorCode, ErrorKind, Remedy, Result, SessionFault};
+use crate::error::{
+    BatchFault, Error, ErrorCode, ErrorKind, Remedy, Result, SessionFault, Subject,
+};
 use crate::record::{Record, hash_key};
 use core::{fmt, mem};
 
@@ -94,22 +96,20 @@ impl<'b> PartitionWriter<'b> {
     /// # Errors
     /// The batch is unchanged after each of these:
     ///
-    /// - [`BatchFault::Timestamp`] for a time before 2001, such as an uptime, since the broker would soon forget the writer.
+    /// - [`BatchFault::Timestamp`] for a time before 2001, such as an uptime, since retention would delete the record at once.
     ///   -1 needs [`without_clock`](Self::without_clock).
     /// - [`BatchFault::Undelivered`] if the batch is full or has been sent. Push the record again after `deliver` has succeeded.
     /// - [`ErrorKind::BufferTooSmall`] if the record does not fit in an empty batch.
     pub fn push(&mut self, record: Record<'_>) -> Result<()> {
         let fault = |fault| Err(Error::new(ErrorKind::Batch(fault), 0));
-        let least =
-            if record.timestamp == NO_TIMESTAMP && !self.has_clock { -1 } else { EARLIEST_MS };
-        if record.timestamp < least {
+        if !record.has_safe_timestamp() || self.has_clock && record.timestamp == NO_TIMESTAMP {
             return fault(BatchFault::Timestamp);
         } else if self.is_in_doubt {
             return fault(BatchFault::Undelivered);
         }
         match self.batch.append(&record) {
             Err(_) if !self.is_empty() => fault(BatchFault::Undelivered),
-            result => result,
+            result => result.map_err(|error| error.in_buffer(Subject::Writer)),
         }
     }
 
@@ -118,7 +118,8 @@ impl<'b> PartitionWriter<'b> {
         self.batch.is_empty()
     }
 
-    /// Drops the records, for example after the broker has refused them for good. If they have been sent, the log may have them.
+    /// Drops the records, for example after an error that [refuses them](crate::session::io::Error::refuses_records). If they
+    /// have been sent, the log may have them.
     pub fn clear(&mut self) {
         // With the same id, the broker could take the next batch for a repetition of this one, and drop it.
         if self.is_in_doubt {
@@ -204,6 +205,13 @@ impl<'b> PartitionWriter<'b> {
         let buffer = mem::take(&mut self.batch.buffer);
         self.batch = BatchBuilder::at_front(buffer, self.batch.options.after(stored));
         self.is_in_doubt = false;
+    }
+}
+
+impl Record<'_> {
+    /// Returns `true` if the record has a date or no timestamp. With any other, retention would delete it at once.
+    pub(crate) const fn has_safe_timestamp(&self) -> bool {
+        self.timestamp >= EARLIEST_MS || self.timestamp == NO_TIMESTAMP
     }
 }
 

@@ -4,7 +4,7 @@ use super::{PartitionReader, located};
 #[cfg(doc)]
 use crate::ErrorKind;
 use crate::api::fetch::PartitionData;
-use crate::error::{Error, Result};
+use crate::error::{Error, Result, Subject};
 use crate::record::aborted::Aborted;
 use crate::record::control::split_key;
 use crate::record::{
@@ -23,6 +23,8 @@ pub struct FetchedRecords<'r> {
     reader: &'r mut PartitionReader,
     /// The batches that have not been opened.
     batches: Batches<'r>,
+    /// The end of the partition, as the response states it.
+    log_end: i64,
     /// The size of all batches in bytes.
     size: usize,
     /// The byte offset in the `records` field of the batch that was opened last.
@@ -69,6 +71,7 @@ impl<'r> FetchedRecords<'r> {
             end: reader.next_offset,
             reader,
             batches: Batches::new(bytes),
+            log_end: partition.high_watermark,
             size: bytes.len(),
             start: 0,
             open: Open::Nothing,
@@ -154,7 +157,7 @@ impl<'r> FetchedRecords<'r> {
         if let Some(error) = self.failed {
             return Err(error);
         }
-        self.find().map_err(|error| self.fail(error))
+        self.find().map_err(|error| self.fail(error.in_buffer(Subject::Decompressed)))
     }
 
     /// Moves to the next decompressed record, or opens the next batch or message that is not compressed.
@@ -186,6 +189,14 @@ impl<'r> FetchedRecords<'r> {
             // `skip_batch` uses this value if the end of the batch is unknown.
             self.end = self.reader.next_offset.wrapping_add(1);
             let opened = match batch? {
+                Batch::Records(batch) if self.doubts(batch.base_offset(), batch.last_offset()) => {
+                    // The checksum covers the distance to the last offset.
+                    let verdict = if self.reader.checks_crcs { batch.verify_crc() } else { Ok(()) };
+                    verdict.map(|()| self.postpone())
+                }
+                Batch::Legacy(message) if self.doubts(message.offset, message.offset) => {
+                    Ok(self.postpone())
+                }
                 Batch::Records(batch) => {
                     self.end = batch.next_offset();
                     self.open_batch(batch)
@@ -201,6 +212,17 @@ impl<'r> FetchedRecords<'r> {
                 return Ok(true);
             }
         }
+    }
+
+    fn doubts(&self, first: i64, last: i64) -> bool {
+        self.reader.doubts(first, last, self.log_end)
+    }
+
+    /// Ends the response before the current batch.
+    fn postpone(&mut self) -> Open<'r> {
+        self.batches = Batches::new(&[]);
+        self.end = self.reader.next_offset;
+        Open::Nothing
     }
 
     /// Opens a batch. Returns `Open::Nothing` if it has no records for the application.

@@ -18,6 +18,10 @@ pub(super) struct Broker {
     pub(super) log: Log,
     /// The number of offsets that an open transaction hides.
     pub(super) unstable: i64,
+    /// `true` if the last stable offset is that of the newest record, as in Event Hubs.
+    pub(super) is_one_short: bool,
+    /// `true` for a topic with `compression.type=zstd`, which Kafka 3.9 sends only from version 10 of Fetch on.
+    pub(super) has_zstd_topic: bool,
     /// The hosts of the brokers, whose ids begin at 0.
     pub(super) hosts: Vec<String>,
     /// The leader of each partition.
@@ -163,10 +167,12 @@ impl Broker {
                 }
                 self.asked.push(max);
                 self.fetched += bytes.len();
+                let is_too_old = self.has_zstd_topic && request.header.request_api_version < 10;
+                let unsupported = ErrorCode::UnsupportedCompressionType.code();
                 let partitions = [PartitionData {
-                    error_code,
+                    error_code: if is_too_old { unsupported } else { error_code },
                     high_watermark: self.log.end + self.unstable,
-                    last_stable_offset: self.log.end,
+                    last_stable_offset: self.log.end - i64::from(self.is_one_short),
                     aborted_transactions: Some(aborted[..].into()),
                     records: Some(Records(&bytes)),
                     ..Default::default()

@@ -88,12 +88,39 @@ fn a_first_offset_beyond_the_end_of_the_partition_is_not_believed() {
 }
 
 #[test]
+fn download_believes_no_first_offset_beyond_the_end_either() {
+    for (bit, incoming) in (0..63).flat_map(|bit| [1, 4_096].map(|incoming| (bit, incoming))) {
+        let mut broker = broker(&[2], 20, Compression::None);
+        broker.offset_flips = [1 << bit].into();
+        let (kafka, reader) = (&mut broker.connect(incoming), &mut PartitionReader::new(0));
+        assert_eq!(block_on(download(kafka, reader)), Ok(Some(value(1, 20))), "{bit}");
+        assert_eq!((reader.next_offset(), kafka.io_mut().requests.len()), (2, 2), "{bit}");
+    }
+}
+
+#[test]
+fn an_offset_within_an_open_transaction_is_not_believed() {
+    let broker = || Broker {
+        unstable: 1_000,
+        offset_flips: [64].into(),
+        ..broker(&[2], 20, Compression::None)
+    };
+    let (kafka, reader, got) =
+        (&mut broker().connect(512), &mut PartitionReader::new(0), &mut vec![]);
+    assert_eq!((read(kafka, reader, 20, got), &got[..]), (Ok(true), &[0, 1][..]));
+    let (kafka, reader) = (&mut broker().connect(512), &mut PartitionReader::new(0));
+    block_on(download(kafka, reader)).unwrap();
+    assert_eq!(reader.next_offset(), 2);
+}
+
+#[test]
 fn a_batch_is_fetched_once_to_verify_it_and_once_for_each_32_buffers() {
     // The records take 110 bytes.
     for (count, incoming, checks, requests) in [
         (4, 512, true, 1),
         (145, 512, true, 2),
         (1_450, 512, true, 11),
+        (1_180, 4_096, true, 2),
         (1_450, 8_192, true, 2),
         (1_450, 160_000, true, 1),
         (1_450, 512, false, 1),

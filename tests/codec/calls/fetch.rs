@@ -39,16 +39,6 @@ fn a_record_that_does_not_fit_is_reported_and_skipped() {
     ));
 }
 
-#[test]
-fn the_end_is_that_of_the_committed_records_and_not_of_a_response() {
-    let mut broker = Broker { unstable: 5, ..Broker::new() };
-    (0..3).for_each(|_| broker.append(&[record(&[0; 10_000])], Compression::None));
-    let (kafka, reader, got) =
-        (&mut broker.connect(512), &mut PartitionReader::new(0), &mut vec![]);
-    let ends = [(); 4].map(|()| block_on(fetch(kafka, reader, got)).unwrap());
-    assert_eq!((ends, &got[..]), ([false, false, true, true], &[0, 1, 2][..]));
-}
-
 /// Returns three batches of two records, with a flipped bit at this byte of the second.
 fn damaged(at: usize) -> Broker {
     let mut broker = Broker::new();
@@ -132,6 +122,41 @@ fn a_batch_that_cannot_be_unpacked_is_given_up_and_can_be_skipped() {
     assert!(text.contains("compressed with snappy") && text.contains("with_unpacker"), "{text}");
     records.skip_batch();
     assert_eq!(reader.next_offset(), 2);
+}
+
+#[test]
+fn a_topic_that_is_set_to_zstandard_is_read() {
+    let broker = || {
+        let mut broker = Broker { has_zstd_topic: true, ..Broker::new() };
+        broker.append(&[record(b"a"), record(b"b")], Compression::Zstd);
+        broker
+    };
+    let (kafka, buffer, window) = (&mut broker().connect(512), &mut [0; 64], &mut [0; 512]);
+    let (reader, unpacker) = (&mut PartitionReader::new(0), &mut Unpacker::new(window));
+    let mut records = kafka.fetch("t", 0, reader, buffer).with_unpacker(unpacker);
+    let offsets = [(); 3].map(|()| block_on(records.next()).unwrap().map(offset));
+    assert_eq!((offsets, records.is_at_end()), ([Some(0), Some(1), None], true));
+    records.finish();
+    // The connection remembers the version, so an idle poll takes one request.
+    assert_eq!(block_on(fetch(kafka, reader, &mut vec![])), Ok(true));
+    assert_eq!(kafka.io_mut().requests.len(), 3);
+
+    kafka.restart(broker());
+    let reader = &mut PartitionReader::new(0);
+    let mut pages = kafka.download("t", 0, reader, buffer).with_unpacker(unpacker);
+    while block_on(pages.next()).unwrap().is_some() {}
+    pages.finish();
+    // Another broker may lack the later version, so the new connection has begun with the earlier one.
+    assert_eq!((reader.next_offset(), kafka.io_mut().requests.len()), (2, 2));
+}
+
+#[test]
+fn a_refusal_of_the_compression_in_both_versions_is_an_error() {
+    let code = ErrorCode::UnsupportedCompressionType;
+    let kafka = &mut Broker { code, ..Broker::sample() }.connect(512);
+    let refused = kind(block_on(fetch(kafka, &mut PartitionReader::new(0), &mut vec![])));
+    assert_eq!(refused, ErrorKind::Session(SessionFault::Refused(code)));
+    assert_eq!(kafka.io_mut().requests.len(), 2);
 }
 
 proptest! {

@@ -53,7 +53,7 @@ fn a_time_after_the_last_record_finds_the_end() {
     let kafka = &mut Broker::new().connect(64);
     assert_eq!(block_on(kafka.find_offset("t", 0, 0)), Ok(0));
     let records = [10, 20, 30].map(|timestamp| Record { timestamp, ..Record::default() });
-    block_on(kafka.produce("t", 0, records)).unwrap();
+    kafka.io_mut().append(&records, Compression::None);
     let (first, end) = (ListOffsetsTimestamp::EARLIEST, ListOffsetsTimestamp::LATEST);
     for (time, offset) in [(first, 0), (end, 3), (0, 0), (11, 1), (30, 2), (31, 3)] {
         assert_eq!(block_on(kafka.find_offset("t", 0, time)), Ok(offset), "{time}");

@@ -306,6 +306,12 @@ proptest! {
         let body = response_of(&[partition(&log.damaged(changes), &log.fetch(0, 0).1)]);
         let [mut reader, mut other] = [PartitionReader::new(0); 2];
         let (got, (expected, error)) = (chunks(&mut reader, page, &body, &sizes), stream(&mut other, &body));
+        // If a batch with the right checksum cannot be read to its end, the stream stays after the records that it has returned.
+        if error.is_some() && other.next_offset() > reader.next_offset() {
+            let last = expected.last().unwrap().0;
+            prop_assert!(expected.len() > got.verified.len() && other.next_offset() - 1 <= last);
+            reader.seek(other.next_offset());
+        }
         prop_assert_eq!((got.error.is_some(), reader), (error.is_some(), other));
         prop_assert!(expected.starts_with(&got.verified));
         prop_assert!(error.is_some() || got.verified == expected && got.unverified.is_empty());

@@ -38,7 +38,7 @@ fn large(codec: Compression) -> (Vec<u8>, Vec<u8>) {
 }
 
 /// Reads a log with a window of `size` bytes in pieces of `piece` bytes, and compares the records with those of the first
-/// batches. Returns their number and the error.
+/// batch from the reader's position on. Returns their number and the error.
 fn compare(
     reader: &mut PartitionReader,
     log: &[u8],
@@ -49,7 +49,8 @@ fn compare(
     let (mut buffer, mut window) = ([0xa5; LARGEST], vec![0xa5; size]);
     let mut unpacker = Unpacker::new(&mut window);
     let (expected, _) = RecordBatch::decode_prefix(expected).unwrap();
-    let (mut expected, mut count) = (expected.records().unwrap(), 0);
+    let (start, mut count) = (reader.next_offset(), 0);
+    let mut expected = expected.records().unwrap().skip_while(|it| it.unwrap().offset < start);
     let mut records = reader.stream(&mut buffer).with_unpacker(&mut unpacker);
     let result = walk(&response_of(&[partition(log, &[])]), piece, |event| {
         while let Some(record) = records.next(event)? {
@@ -88,12 +89,12 @@ fn the_error_says_how_large_the_window_must_be() {
         let (packed, plain) = large(codec);
         for window in [0, 257, 258, 1_000, 20_000] {
             let mut reader = PartitionReader::new(5);
-            let (_, error) = compare(&mut reader, &packed, &plain, window, 500);
+            let (first, error) = compare(&mut reader, &packed, &plain, window, 500);
             assert_eq!(error.unwrap().kind, ErrorKind::BufferTooSmall { need }, "{codec} {window}");
-            // The batch can be read again.
-            assert_eq!(reader.next_offset(), 5);
+            // A larger window gets the rest of the batch, and nothing twice.
+            assert_eq!(reader.next_offset(), 5 + first as i64);
             let (count, error) = compare(&mut reader, &packed, &plain, need as usize, 500);
-            assert_eq!((count, error), (3_000, None));
+            assert_eq!((first + count, error), (3_000, None));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Returns values in pages, for a connection's `download`.
 
 use super::Feed;
-use crate::error::{BatchFault, Error, ErrorKind, Result};
+use crate::error::{BatchFault, Result, Subject};
 use crate::record::batch::fault_at;
 use crate::record::decoder::CrcUse;
 use crate::record::reader::form::Form;
@@ -87,9 +87,13 @@ impl Feed for PageFeed<'_> {
         self.selector.read_number(field, value)
     }
 
-    fn read_records(&mut self, input: &mut Chunk<'_>, _: usize, _: i64) -> Result<bool> {
+    fn end_mut(&mut self) -> &mut i64 {
+        &mut self.selector.log_end
+    }
+
+    fn read_records(&mut self, input: &mut Chunk<'_>, _: usize) -> Result<bool> {
         if self.selector.form.buffer.is_empty() {
-            return Err(Error::new(ErrorKind::BufferTooSmall { need: 1 }, 0));
+            return Err(Subject::Page.too_small(1));
         }
         while !self.selector.form.has_page() {
             if !self.selector.read_records(input, u32::MAX)? {

@@ -35,7 +35,7 @@ pub(super) enum Mode {
     /// A record has ended in a piece that is not known to be intact. The batch is still read, but without returning records, so
     /// that an error and the position of the reader are those of `stream`.
     Withholding,
-    /// That batch is intact, or the offset of a batch is in doubt. The pieces of the remaining ones are only marked.
+    /// That batch is intact. The pieces of the remaining ones are only marked.
     Marking,
 }
 
@@ -59,11 +59,6 @@ impl Pieces {
         front: Prefix::EMPTY,
     };
 
-    /// Returns `true` if the current piece is intact, but a later one of its batch can still be damaged.
-    pub(super) const fn is_at_mark(&self) -> bool {
-        self.is_intact && self.batch_left > 0
-    }
-
     /// Returns no more records of this response, and begins new marks with the current piece.
     pub(super) fn withhold(&mut self, reader: &mut PartitionReader) {
         self.mode = Mode::Withholding;
@@ -76,16 +71,15 @@ impl Pieces {
         self.sum ^ self.expected
     }
 
-    /// Begins the piece at the start of `input`, which has at most `room` bytes at a time. `end` is that of the partition.
+    /// Begins the piece at the start of `input`, which has at most `room` bytes at a time.
     pub(super) fn begin(
         &mut self,
         input: &Chunk<'_>,
         room: u32,
-        end: i64,
         reader: &mut PartitionReader,
     ) -> Piece {
         if self.batch_left == 0
-            && (self.awaits_batch(input, room) || !self.begin_batch(input, end, reader))
+            && (self.awaits_batch(input, room) || !self.begin_batch(input, reader))
         {
             return self.without_piece();
         }
@@ -123,7 +117,7 @@ impl Pieces {
     }
 
     /// Looks at the bytes that precede those of the checksum, and leaves them unread. Returns `true` if pieces follow.
-    fn begin_batch(&mut self, input: &Chunk<'_>, end: i64, reader: &PartitionReader) -> bool {
+    fn begin_batch(&mut self, input: &Chunk<'_>, reader: &PartitionReader) -> bool {
         let front = match input.bytes.first_chunk::<{ field::CRC_FROM }>() {
             Some(front) if self.front.bytes().is_empty() => {
                 self.unread = field::CRC_FROM as u32;
@@ -135,12 +129,6 @@ impl Pieces {
                 front
             }
         };
-        // No checksum covers the first offset, but most wrong bits in it lead beyond the partition's end. Such a jump is left to
-        // the next response. It is no error, since a broker can note the end before it reads newer records.
-        let offset: i64 = field::get(front, field::BASE_OFFSET);
-        if offset > reader.next_offset() && (0..=offset).contains(&end) {
-            self.mode = Mode::Marking;
-        }
         let length: u32 = field::get(front, field::BATCH_LENGTH);
         let left = length.saturating_sub((field::CRC_FROM - field::LENGTH_FROM) as u32);
         // The selector verifies a message of magic 0 or 1 by itself, and reads nothing of a batch that is cut off.

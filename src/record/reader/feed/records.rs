@@ -40,7 +40,7 @@ impl<'r> RecordFeed<'r> {
     pub(crate) fn pass(&mut self) {
         if mem::take(&mut self.is_due) {
             self.selector.pass_record();
-            if self.pieces.is_at_mark() {
+            if self.pieces.is_intact {
                 self.selector.keep_passed();
             }
         }
@@ -68,7 +68,11 @@ impl Feed for RecordFeed<'_> {
         self.selector.read_number(field, value)
     }
 
-    fn read_records(&mut self, input: &mut Chunk<'_>, room: usize, end: i64) -> Result<bool> {
+    fn end_mut(&mut self) -> &mut i64 {
+        &mut self.selector.log_end
+    }
+
+    fn read_records(&mut self, input: &mut Chunk<'_>, room: usize) -> Result<bool> {
         let Self { pieces, selector, .. } = self;
         loop {
             let before = input.total();
@@ -91,7 +95,7 @@ impl Feed for RecordFeed<'_> {
             } else if pieces.unread > 0 || input.total() == 0 {
                 return Ok(false);
             } else {
-                match pieces.begin(input, room as u32, end, selector.reader_mut()) {
+                match pieces.begin(input, room as u32, selector.reader_mut()) {
                     Piece::Incomplete => return Ok(false),
                     Piece::Ready => {}
                     Piece::Damaged => selector.set_damaged(),

@@ -136,6 +136,7 @@ impl<F: Form> Selector<'_, F> {
             self.start = self.size - input.total();
             self.has_advanced |= self.position != self.reader.next_offset;
             self.position = self.reader.next_offset;
+            self.keep_passed();
             self.end = self.position;
         }
         input.bytes = self.front.fill(input.bytes);
