@@ -1,4 +1,5 @@
-//! `fetch` and `deliver` meet a real quota, lost responses, a recreated topic, and batches above the incoming buffer.
+//! `fetch` and `deliver` meet a real quota, lost responses, a recreated topic, batches above the incoming buffer, a
+//! topic that is set to Zstandard, and refused records.
 
 use super::topic::{Topic, patiently, wait_until};
 use super::{brokers, connect, open};
@@ -6,7 +7,9 @@ use kafka_codec::api::alter_client_quotas::request::{
     AlterClientQuotasRequest, EntityData, EntryData, OpData,
 };
 use kafka_codec::api::delete_topics::DeleteTopicsRequest;
-use kafka_codec::record::{PartitionReader, PartitionWriter, Record, StreamedRecord};
+use kafka_codec::record::{
+    Page, PartitionReader, PartitionWriter, Record, StreamedRecord, Unpacker,
+};
 use kafka_codec::session::io::{Error, Result, StdStream};
 use kafka_codec::{Connection, ErrorCode, ErrorKind, Remedy, SessionFault, compose};
 use std::cell::Cell;
@@ -203,7 +206,9 @@ fn deliver_goes_on_in_a_recreated_topic() {
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn a_batch_above_the_incoming_buffer_takes_the_documented_traffic() {
-    for (name, count, expected) in [("batch-16k", 145, 1.9..2.2), ("batch-1m", 9_000, 60.0..66.0)] {
+    for (name, count, incoming, expected) in
+        [("batch-128k", 1_160, 4_096, 1.9..2.1), ("batch-1m", 9_000, 512, 60.0..66.0)]
+    {
         let values = values(count);
         fill(name, &values, count);
         let traffic = |incoming, reader| {
@@ -213,8 +218,63 @@ fn a_batch_above_the_incoming_buffer_takes_the_documented_traffic() {
         };
         let once = traffic(1 << 20, PartitionReader::new(0));
         assert_eq!(traffic(512, PartitionReader::new(0).without_crc_checks()), once);
-        let multiple = traffic(512, PartitionReader::new(0)) as f64 / once as f64;
+        let multiple = traffic(incoming, PartitionReader::new(0)) as f64 / once as f64;
         println!("A response of {once} bytes takes {multiple:.2} times its size in traffic.");
         assert!(expected.contains(&multiple));
+    }
+}
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn a_topic_that_is_set_to_zstandard_is_fetched_and_downloaded() {
+    let (name, link, values) = ("set-to-zstd", Link::default(), values(30));
+    Topic::create(name, &[1], &[("compression.type", "zstd")]);
+    let (buffer, window) = (&mut [0; 256], &mut [0; 8_192]);
+    let records = values.iter().map(|value| reading(value));
+    connect(&brokers()[0]).produce(name, 0, records).unwrap();
+    let (unpacker, kafka) = (&mut Unpacker::new(window), &mut link.connect("tests", 4_096));
+
+    let (reader, mut got) = (&mut PartitionReader::new(0), vec![]);
+    let mut records = kafka.fetch(name, 0, reader, buffer).with_unpacker(unpacker);
+    while let Some(StreamedRecord::Whole(record)) = records.next().unwrap() {
+        got.push(record.value.unwrap().to_vec());
+    }
+    assert_eq!((got, records.end_offset()), (values.clone(), Some(30)));
+
+    drop(records);
+    let (kafka, mut got) = (&mut link.connect("tests", 256), Vec::<u8>::new());
+    reader.seek(0);
+    let mut pages = kafka.download(name, 0, reader, buffer).with_unpacker(unpacker);
+    while let Some(page) = pages.next().unwrap() {
+        if let Page::Bytes { bytes, .. } = page {
+            got.extend(bytes);
+        }
+    }
+    assert_eq!(got, values.concat());
+}
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn a_writer_goes_on_after_it_has_dropped_refused_records() {
+    let (name, link, buffer) = ("refused-records", Link::default(), &mut [0; 2_048]);
+    let settings = [
+        ("cleanup.policy", "compact"),
+        ("max.message.bytes", "1000"),
+        ("message.timestamp.after.max.ms", "3600000"),
+    ];
+    Topic::create(name, &[1], &settings);
+    let (kafka, writer) =
+        (&mut link.connect("tests", 256), &mut PartitionWriter::new(name, 0, buffer));
+    let good = Record { key: Some(b"boiler-7"), ..reading(b"21.5") };
+    let without_key = Record { key: None, ..good };
+    let too_large = Record { value: Some(&[0; 1_500]), ..good };
+    let tomorrow = Record { timestamp: good.timestamp + 86_400_000, ..good };
+    for (offset, bad) in (0..).zip([without_key, too_large, tomorrow]) {
+        writer.push(bad).unwrap();
+        let error = deliver(kafka, writer).unwrap_err();
+        assert!(error.refuses_records(), "{error}");
+        writer.clear();
+        writer.push(good).unwrap();
+        assert_eq!(deliver(kafka, writer).unwrap(), offset);
     }
 }
