@@ -19,8 +19,8 @@ pub struct Record<'a> {
     /// The time in milliseconds since 1970, or -1 for none, which is the default.
     ///
     /// Set it to the time of sending, not to the time of a measurement. Brokers delete records by
-    /// this time. A record with time 0, or with the uptime of a device, is acknowledged but deleted
-    /// within minutes. Kafka 4 refuses a record that is more than an hour ahead.
+    /// this time. A record with time 0, or with the uptime of a device, would be acknowledged but deleted
+    /// within minutes, so a connection's calls refuse it. Kafka 4 refuses a record that is more than an hour ahead.
     ///
     /// A device without a clock should keep -1, and write to a topic with
     /// `message.timestamp.type=LogAppendTime`. Then the broker sets the time, and returns it as

@@ -138,7 +138,7 @@ impl<'t> Fetch<'t> {
             // Above a quota, Kafka responds without the partition, and other brokers may respond without its records.
             if let Err(throttled) = kafka.check_quota() {
                 self.stage = Stage::Unsent;
-                *feed.end_mut() = -1;
+                *feed.log_end_mut() = -1;
                 feed.note_throttle();
                 return Err(throttled);
             }
@@ -171,7 +171,7 @@ impl<'t> Fetch<'t> {
                 Next::End => return Ok(Progress::Done(false)),
             };
             let value = kafka.calls.scan.value();
-            self.read_end(field, value, feed.end_mut());
+            self.read_end(field, value, feed.log_end_mut());
             feed.read_number(field, value)?;
         }
     }

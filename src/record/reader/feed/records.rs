@@ -68,7 +68,7 @@ impl Feed for RecordFeed<'_> {
         self.selector.read_number(field, value)
     }
 
-    fn end_mut(&mut self) -> &mut i64 {
+    fn log_end_mut(&mut self) -> &mut i64 {
         &mut self.selector.log_end
     }
 

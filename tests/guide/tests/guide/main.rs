@@ -3,14 +3,16 @@
 #[path = "../../../../edge/tests/host/broker.rs"]
 #[allow(dead_code, reason = "the client's tests use the rest")]
 mod broker;
+mod device;
+mod embassy;
 mod link;
 mod readme;
-mod retry;
 mod services;
 mod simulated;
 mod steps;
 mod tls;
 mod update;
+mod writer;
 
 #[allow(unreachable_pub, reason = "the tutorial's code is written for a library")]
 mod tutorial {

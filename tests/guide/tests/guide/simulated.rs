@@ -2,7 +2,7 @@
 
 use kafka_sim::{Cluster, Stream};
 use std::cell::Cell;
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, Read, Write};
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
@@ -34,12 +34,12 @@ impl World {
         None
     }
 
-    /// Waits until a condition holds, and returns `false` if this time passes first.
-    async fn wait(&self, time: Duration, condition: impl Fn() -> bool) -> bool {
-        let end = self.cluster.now() + time;
+    /// Waits until a condition holds, or this time has passed.
+    async fn wait(&self, time: Duration, condition: impl Fn() -> bool) {
+        let end = self.cluster.now().saturating_add(time);
         std::future::poll_fn(|_| {
             if condition() || self.cluster.now() >= end {
-                return Poll::Ready(condition());
+                return Poll::Ready(());
             }
             self.wake_at.set(self.wake_at.get().min(end));
             Poll::Pending
@@ -51,16 +51,14 @@ impl World {
         self.wait(Duration::from_millis(time_ms), || false).await;
     }
 
-    pub(crate) fn connect(&self, address: &str, timeout: Duration) -> io::Result<Socket<'_>> {
-        let stream = self.cluster.try_connect(address)?;
-        Ok(Socket { world: self, stream, timeout })
+    pub(crate) fn connect(&self, address: &str) -> io::Result<Socket<'_>> {
+        Ok(Socket { world: self, stream: self.cluster.try_connect(address)? })
     }
 }
 
 pub(crate) struct Socket<'w> {
     world: &'w World,
     stream: Stream,
-    timeout: Duration,
 }
 
 impl embedded_io_async::ErrorType for Socket<'_> {
@@ -70,9 +68,7 @@ impl embedded_io_async::ErrorType for Socket<'_> {
 impl embedded_io_async::Read for Socket<'_> {
     async fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         self.world.sleep(1).await;
-        if !self.world.wait(self.timeout, || self.stream.is_readable()).await {
-            return Err(ErrorKind::TimedOut.into());
-        }
+        self.world.wait(Duration::MAX, || self.stream.is_readable()).await;
         let len = buffer.len().min(100);
         self.stream.read(&mut buffer[..len])
     }

@@ -19,7 +19,7 @@ fn a_device_logs_in_and_reads_what_it_has_written() {
     let (now, image) =
         (world.cluster.timestamp(), Vec::from_iter((0..100_001).map(|at| (at % 251) as u8)));
     let program = async {
-        let mut socket = world.connect("localhost:9092", HOUR).unwrap();
+        let mut socket = world.connect("localhost:9092").unwrap();
         log_in(&mut socket, "alice", "secret").await.unwrap();
         // These take several responses.
         for offset in 0..200 {

@@ -1,17 +1,15 @@
 //! The tutorial's TLS, as it is printed, with rustls before kafka-sim. Once a write or flush of a socket has not finished,
 //! `embedded-tls` would seal the next record with the same nonce, so the socket must get none.
 
-use crate::retry::TIMEOUT;
 use crate::simulated::{Socket, World};
 use crate::tutorial::connect::{connect, encrypt};
-use crate::tutorial::send::{Network, send};
 use crate::tutorial::write::write;
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
-use kafka_codec::Remedy;
 use kafka_codec::record::{PartitionWriter, Record};
-use kafka_codec::session::{Leader, io::Error};
-use kafka_edge::tls::{Connection, MAX_RECORD_LEN, Settings};
-use kafka_edge::{Cause, Connect, Tls, TlsFault};
+use kafka_codec::session::io::{Error, Timed};
+use kafka_codec::{AsyncConnection, Remedy};
+use kafka_edge::tls::MAX_RECORD_LEN;
+use kafka_edge::{Cause, Connect, TlsFault};
 use kafka_sim::Cluster;
 use rand_core::OsRng;
 use rustls::pki_types::{PrivateKeyDer, pem::PemObject};
@@ -68,8 +66,7 @@ impl<'s> Connect for &'s Site {
         Self: 'a;
 
     async fn connect(&mut self, _: &str, port: u16) -> Result<Proxy<'s>, ErrorKind> {
-        let timeout = TIMEOUT;
-        let broker = self.world.connect(&format!("{HOST}:{port}"), timeout).unwrap();
+        let broker = self.world.connect(&format!("{HOST}:{port}")).unwrap();
         let tls = ServerConnection::new(self.config.clone()).unwrap();
         Ok(Proxy { site: self, tls, broker, is_counted: false, has_failed: false })
     }
@@ -177,46 +174,28 @@ fn the_certificate_of_the_broker_is_verified() {
     }
 }
 
-struct Device<'s> {
-    site: &'s Site,
-    tls: Tls<'s, &'s Site, OsRng, Settings<'s>>,
-    errors: usize,
-}
-
-impl<'s> Network for Device<'s> {
-    type Error = Cause;
-    type Socket<'a>
-        = Connection<'a, Proxy<'s>>
-    where
-        Self: 'a;
-
-    async fn connect<'a>(
-        &'a mut self,
-        leader: Option<&'a Leader>,
-    ) -> Result<Self::Socket<'a>, Error<Cause>> {
-        let (host, port) = leader.map_or((HOST, PORT), |leader| (&leader.host, leader.port));
-        connect(&mut self.tls, host, port, unix_ms(), "alice", "secret").await
-    }
-
-    async fn log_and_sleep(&mut self, error: Option<Error<Cause>>, time_ms: u32) {
-        self.errors += usize::from(error.is_some());
-        self.site.world.sleep(time_ms.into()).await;
-    }
-}
-
 #[test]
-fn send_connects_again_after_an_interrupted_write() {
+fn a_timed_socket_ends_a_write_that_hangs_and_the_next_connection_delivers() {
     let (site, buffer) = (&Site::new(), &mut [0; 100]);
-    let (roots, mut buffers) = ([&site.root[..]], ([0; MAX_RECORD_LEN], [0; 1_024]));
-    let tls = encrypt(site, &roots, OsRng, &mut buffers).unwrap();
-    let (mut device, mut writer) =
-        (Device { site, tls, errors: 0 }, PartitionWriter::new("readings", 0, buffer));
-    // Each connection has a handshake, a login and its calls.
-    for calls in (0..18).step_by(3) {
-        site.fault.set(Some((calls, Some(ErrorKind::Interrupted))));
-        let (timestamp, before) = (site.world.cluster.timestamp(), device.errors);
+    let (roots, buffers) = ([&site.root[..]], &mut ([0; MAX_RECORD_LEN], [0; 1_024]));
+    let tls = &mut encrypt(site, &roots, OsRng, buffers).unwrap();
+    let writer = &mut PartitionWriter::new("readings", 0, buffer);
+    let mut attempt = |writer: &mut PartitionWriter<'_>, fault| {
+        let result = site.world.run(HOUR, async {
+            let socket = connect(tls, HOST, PORT, unix_ms(), "alice", "secret").await.unwrap();
+            site.fault.set(fault);
+            let socket = Timed(socket, || site.world.sleep(30_000));
+            let (incoming, outgoing) = (&mut [0; 512], &mut [0; 512]);
+            AsyncConnection::new(socket, "boiler-7", incoming, outgoing).deliver(writer).await
+        });
+        result.unwrap().map_err(|error| error.remedy())
+    };
+    // Metadata and Produce each take a write and a flush.
+    let faults = (0..4).flat_map(|calls| [(calls, None), (calls, Some(ErrorKind::Interrupted))]);
+    for (offset, fault) in (0..).zip(faults) {
+        let timestamp = site.world.cluster.timestamp();
         writer.push(Record { timestamp, ..Record::default() }).unwrap();
-        let offset = site.world.run(HOUR, send(&mut device, &mut writer));
-        assert_eq!((offset, device.errors), (Some(Ok(before as i64)), before + 1), "{calls}");
+        assert_eq!(attempt(writer, Some(fault)), Err(Remedy::Locate), "{fault:?}");
+        assert_eq!(attempt(writer, None), Ok(offset), "{fault:?}");
     }
 }

@@ -1,71 +1,58 @@
-//! The tutorial's `send`, as it is printed, on kafka-sim. Each offset that it returns holds its readings, and each duplicate
-//! follows an error with the remedy `Settle`.
+//! A `PartitionWriter` on kafka-sim. Each offset that `deliver` returns holds its readings, and each duplicate follows an error with
+//! the remedy `Settle`.
 
-use crate::link::Link;
-use crate::simulated::{Socket, World};
-use crate::tutorial::log_in::log_in;
-use crate::tutorial::send::{Network, send};
-use embedded_io_async::ErrorKind;
+use crate::simulated::World;
+use embedded_io_async::{Read, Write};
 use fastrand::Rng;
 use kafka_codec::record::{PartitionWriter, Record, hash_key};
-use kafka_codec::session::{Leader, io::Error};
-use kafka_codec::{ApiKey, ErrorCode, Remedy};
-use kafka_sim::{Cluster, Effect, Fault, Service, Settings};
+use kafka_codec::session::io::{Error, Timed, TimedError};
+use kafka_codec::{ApiKey, AsyncConnection, ErrorCode, Remedy};
+use kafka_sim::{Cluster, Effect, Fault, Settings};
 use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
+type Failure = Error<TimedError<io::Error>>;
+
 const KEY: &[u8] = b"boiler-7";
 const TOPIC: &str = "readings";
 const DAY: Duration = Duration::from_secs(86_400);
-/// The time of silence after which the tutorial wants a socket to fail.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
 
+/// A device that takes new connections for each attempt.
 struct Device<'w> {
     world: &'w World,
-    password: Option<&'w str>,
     bootstraps: usize,
     /// The partition of the last leader.
     partition: i32,
     remedies: Vec<Remedy>,
 }
 
-impl Network for Device<'_> {
-    type Error = io::Error;
-    type Socket<'a>
-        = Socket<'a>
-    where
-        Self: 'a;
-
-    async fn connect<'a>(
-        &'a mut self,
-        leader: Option<&'a Leader>,
-    ) -> Result<Socket<'a>, Error<io::Error>> {
-        let address = if let Some(leader) = leader {
-            self.partition = leader.partition;
-            format!("{}:{}", leader.host, leader.port)
-        } else {
-            let brokers = self.world.cluster.brokers();
-            self.bootstraps += 1;
-            brokers[self.bootstraps % brokers.len()].1.clone()
-        };
-        self.world.sleep(2).await;
-        let mut socket = self.world.connect(&address, TIMEOUT).map_err(Error::Io)?;
-        if let Some(password) = self.password {
-            log_in(&mut socket, "alice", password).await?;
-        }
-        Ok(socket)
-    }
-
-    async fn log_and_sleep(&mut self, error: Option<Error<io::Error>>, time_ms: u32) {
-        self.remedies.extend(error.map(|error| error.remedy()));
-        self.world.sleep(time_ms.into()).await;
-    }
-}
-
 impl<'w> Device<'w> {
     fn new(world: &'w World) -> Self {
-        Self { world, password: None, bootstraps: 0, partition: -1, remedies: vec![] }
+        Self { world, bootstraps: 0, partition: -1, remedies: vec![] }
+    }
+
+    async fn connect(
+        &self,
+        address: &str,
+    ) -> Result<impl Read<Error = TimedError<io::Error>> + Write + use<'w>, Failure> {
+        let world = self.world;
+        world.sleep(2).await;
+        let socket =
+            world.connect(address).map_err(|error| Error::Io(TimedError::Socket(error)))?;
+        Ok(Timed(socket, move || world.sleep(30_000)))
+    }
+
+    async fn attempt(&mut self, writer: &mut PartitionWriter<'_>) -> Result<i64, Failure> {
+        let (brokers, incoming, outgoing) =
+            (self.world.cluster.brokers(), &mut [0; 256], &mut [0; 512]);
+        self.bootstraps += 1;
+        let bootstrap = self.connect(&brokers[self.bootstraps % brokers.len()].1).await?;
+        let mut kafka = AsyncConnection::new(bootstrap, "boiler-7", incoming, outgoing);
+        let leader = kafka.find_leader_for(writer).await?;
+        self.partition = leader.partition;
+        kafka.restart(self.connect(&format!("{}:{}", leader.host, leader.port)).await?);
+        kafka.deliver(writer).await
     }
 
     fn push(&self, writer: &mut PartitionWriter<'_>, value: &str) {
@@ -73,20 +60,22 @@ impl<'w> Device<'w> {
         writer.push(Record { timestamp, key: Some(KEY), value, ..Record::default() }).unwrap();
     }
 
-    /// Sends the writer's records, or cancels that after this time.
-    fn send(
-        &mut self,
-        writer: &mut PartitionWriter<'_>,
-        time: Duration,
-    ) -> Option<Result<i64, Error<io::Error>>> {
-        self.world.run(time, send(self, writer))
+    /// Returns the offset of the writer's records, or cancels sending them after this time.
+    fn send(&mut self, writer: &mut PartitionWriter<'_>, time: Duration) -> Option<i64> {
+        self.world.run(time, async {
+            loop {
+                let error = match self.attempt(writer).await {
+                    Ok(offset) => return offset,
+                    Err(error) => error,
+                };
+                assert!(!matches!(error.remedy(), Remedy::GiveUp | Remedy::Split), "{error}");
+                self.remedies.push(error.remedy());
+                self.world.sleep(error.throttle_time_ms().max(1_000).into()).await;
+            }
+        })
     }
 
-    fn send_one(
-        &mut self,
-        writer: &mut PartitionWriter<'_>,
-        value: &str,
-    ) -> Result<i64, Error<io::Error>> {
+    fn send_one(&mut self, writer: &mut PartitionWriter<'_>, value: &str) -> i64 {
         self.push(writer, value);
         self.send(writer, DAY).unwrap()
     }
@@ -175,9 +164,9 @@ impl Story<'_> {
             self.disturb();
             let most = self.rng.choice([60, 2_000, 100_000]).unwrap();
             let time = Duration::from_millis(self.rng.u64(..most));
-            if let Some(result) = self.device.send(&mut self.writer, time) {
+            if let Some(offset) = self.device.send(&mut self.writer, time) {
                 let cluster = &self.device.world.cluster;
-                let records = cluster.records(TOPIC, self.device.partition, result.unwrap());
+                let records = cluster.records(TOPIC, self.device.partition, offset);
                 let found = records.iter().map(|record| str::from_utf8(&record.value).unwrap());
                 assert_eq!(Vec::from_iter(found.take(values.len())), values);
             }
@@ -211,7 +200,7 @@ fn each_reading_is_stored_once_unless_an_error_says_otherwise() {
         // The second cluster has given the first producer ids to others.
         worlds[1].cluster.set_cluster_id("second");
         for _ in 0..8 {
-            Device::new(&worlds[1]).send_one(&mut writer(), "other").unwrap();
+            Device::new(&worlds[1]).send_one(&mut writer(), "other");
         }
         let device = Device::new(&worlds[0]);
         let mut story = Story { worlds, rng, device, writer: writer(), readings: BTreeMap::new() };
@@ -241,7 +230,7 @@ fn faults_of_brokers_and_links_cause_no_duplicate_and_keep_the_order() {
         let (device, writer) = (&mut Device::new(world), &mut writer());
         let values = Vec::from_iter((0..30).map(|number| number.to_string()));
         for (offset, value) in (0..).zip(&values) {
-            assert_eq!(device.send_one(writer, value).unwrap(), offset, "seed {seed}");
+            assert_eq!(device.send_one(writer, value), offset, "seed {seed}");
         }
         world.cluster.advance(Duration::from_secs(60));
         assert_eq!(
@@ -251,65 +240,4 @@ fn faults_of_brokers_and_links_cause_no_duplicate_and_keep_the_order() {
         );
         assert_eq!(world.cluster.complaints(), [], "seed {seed}");
     }
-}
-
-#[test]
-fn a_quota_is_observed_on_any_service() {
-    use Service::*;
-    for service in [None, Some(EventHubs), Some(Redpanda), Some(WarpStream), Some(Kafka2_1)] {
-        let world = &world(Settings::default(), 3);
-        service.into_iter().for_each(|service| world.cluster.imitate(service));
-        world.cluster.set_produce_quota(Some(5));
-        let (device, writer) = (&mut Device::new(world), &mut writer());
-        (0..10).for_each(|offset| assert_eq!(device.send_one(writer, "21.5").unwrap(), offset));
-        assert_eq!(
-            (&device.remedies[..], world.cluster.complaints()),
-            (&[][..], vec![]),
-            "{service:?}"
-        );
-        // Each request has about 140 bytes.
-        assert!(world.cluster.now() > Duration::from_secs(100), "{service:?}");
-    }
-}
-
-#[test]
-fn a_refusal_that_needs_a_person_ends_send_and_keeps_the_readings() {
-    let world = &world(Settings::default(), 1);
-    world.cluster.set_writable(TOPIC, false);
-    let (device, writer) = (&mut Device::new(world), &mut writer());
-    let Err(Error::Kafka(error)) = device.send_one(writer, "21.5") else { panic!() };
-    assert_eq!(error, ErrorCode::TopicAuthorizationFailed.into());
-    world.cluster.set_writable(TOPIC, true);
-    assert_eq!(device.send(writer, DAY).unwrap().unwrap(), 0);
-    assert_eq!(stored(&world.cluster), ["21.5"]);
-}
-
-#[test]
-fn the_device_logs_in_and_gives_up_with_a_wrong_password() {
-    let users = vec![("alice".into(), "secret".into())];
-    let (world, writer) = (&world(Settings { users, ..Settings::default() }, 3), &mut writer());
-    let device = &mut Device { password: Some("wrong"), ..Device::new(world) };
-    assert_eq!(device.send_one(writer, "21.5").unwrap_err().remedy(), Remedy::GiveUp);
-    device.password = Some("secret");
-    assert_eq!(device.send(writer, DAY).unwrap().unwrap(), 0);
-}
-
-impl Network for Link {
-    type Error = ErrorKind;
-    type Socket<'a> = &'a mut Self;
-
-    async fn connect<'a>(
-        &'a mut self,
-        _: Option<&'a Leader>,
-    ) -> Result<&'a mut Self, Error<ErrorKind>> {
-        Ok(self)
-    }
-
-    async fn log_and_sleep(&mut self, _: Option<Error<ErrorKind>>, _: u32) {}
-}
-
-#[test]
-fn tokio_can_spawn_send() {
-    fn spawn(_: impl Future + Send + 'static) {}
-    spawn(async { send(&mut Link::default(), &mut writer()).await });
 }
