@@ -61,8 +61,9 @@ impl fmt::Display for FieldName {
 // Takes the place of the implementation in `error`, whose layer cannot see the messages.
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.kind, field_name(self.field.bits())) {
-            (_, None) | (ErrorKind::Throttled { .. }, _) => self.describe(f),
+        let name = field_name(self.field.bits()).filter(|_| !self.kind.has_no_place());
+        match (self.kind, name) {
+            (_, None) => self.describe(f),
             // This error is not about a byte.
             (ErrorKind::Session(fault), Some(name)) => write!(f, "field {name}: {fault}"),
             (kind, Some(name)) => write!(f, "byte 0x{:04x}, field {name}: {kind}", self.offset),

@@ -63,6 +63,11 @@ impl Subject {
         };
         match kind {
             ErrorKind::BufferTooSmall { need } => super::text::too_small(buffer, need, f),
+            ErrorKind::CompressedBatch { codec, size } => write!(
+                f,
+                "{buffer} is too small: with {codec}, it has to hold a batch both compressed \
+                 ({size} bytes) and decompressed"
+            ),
             kind => write!(f, "{kind}"),
         }
     }

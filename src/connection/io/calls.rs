@@ -89,8 +89,9 @@ macro_rules! calls {
             /// # Errors
             /// - [`ErrorKind::BufferTooSmall`] if the request does not fit in the outgoing buffer, and
             ///   [`ErrorKind::Throttled`]. Nothing has been sent then.
-            /// - [`BatchFault::Timestamp`], also before anything is sent, for a time before 2001 other than -1. Retention would delete
-            ///   such a record at once. To write records that really are so old, pass a Produce request to [`call`](Self::call).
+            /// - [`BatchFault::Timestamp`], also before anything is sent, for a time before September 2001 other than -1. Retention
+            ///   would delete such a record at once. To write records that really are so old, pass a Produce request to
+            ///   [`call`](Self::call).
             /// - The broker's error code, and the errors of the transport. After these or a cancellation, the records may still
             ///   be stored, so **a retry can write them twice.** [`deliver`](Self::deliver) prevents that.
             pub $($async)? fn produce<'r>(

@@ -131,9 +131,10 @@ macro_rules! cursor {
             /// Returns the offset after the committed records, or `None` until [`next`](Self::next) has got that from the broker.
             /// It does no I/O.
             ///
-            /// The lag is this offset minus the reader's [`next_offset`](crate::record::PartitionReader::next_offset). It is never
-            /// negative, and is 0 exactly if the reader [is at the end](Self::is_at_end). It also counts offsets without a record for
-            /// the program, such as the markers of transactions.
+            /// The lag is this offset minus the reader's [`next_offset`](crate::record::PartitionReader::next_offset), which
+            /// you can ask for after [`finish`](Self::finish). It is never negative, and is 0 exactly if the reader
+            /// [is at the end](Self::is_at_end). It also counts offsets without a record for the program, such as the markers of
+            /// transactions.
             #[doc(alias("lag", "high_watermark"))]
             pub fn end_offset(&self) -> Option<i64> {
                 self.feed.end_offset()

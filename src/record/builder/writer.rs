@@ -96,8 +96,8 @@ impl<'b> PartitionWriter<'b> {
     /// # Errors
     /// The batch is unchanged after each of these:
     ///
-    /// - [`BatchFault::Timestamp`] for a time before 2001, such as an uptime, since retention would delete the record at once.
-    ///   -1 needs [`without_clock`](Self::without_clock).
+    /// - [`BatchFault::Timestamp`] for a time before September 2001, such as an uptime, since retention would delete the record at
+    ///   once. -1 needs [`without_clock`](Self::without_clock).
     /// - [`BatchFault::Undelivered`] if the batch is full or has been sent. Push the record again after `deliver` has succeeded.
     /// - [`ErrorKind::BufferTooSmall`] if the record does not fit in an empty batch.
     pub fn push(&mut self, record: Record<'_>) -> Result<()> {

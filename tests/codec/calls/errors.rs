@@ -108,6 +108,17 @@ fn an_error_names_the_buffer_that_is_too_small() {
 }
 
 #[test]
+fn a_window_that_cannot_hold_the_compressed_bytes_is_named_too() {
+    for codec in [Compression::Snappy, Compression::Zstd] {
+        let (kafka, reader) = (&mut commands(codec).connect(512), &mut PartitionReader::new(0));
+        let text = read(kafka, reader, [256, 512], &mut vec![]).unwrap_err().to_string();
+        assert!(text.starts_with("the Unpacker's window is too small"), "{text}");
+        let text = block_on(fetch(kafka, reader, &mut vec![])).unwrap_err().to_string();
+        assert!(text.contains("call with_unpacker") && !text.contains("window"), "{text}");
+    }
+}
+
+#[test]
 fn a_compressed_message_of_an_old_format_gets_advice_that_works() {
     let mut broker = Broker::new();
     broker.log.batches = vec![(2, legacy(1, &[0, 1], Compression::Gzip))];
@@ -134,7 +145,9 @@ fn only_a_fault_of_the_records_refuses_them() {
 
     let kafka = &mut Broker::new().connect(64);
     let uptime = Record { timestamp: 5_000, ..record(b"") };
-    assert!(block_on(kafka.produce("t", 0, [uptime])).unwrap_err().refuses_records());
+    let error = block_on(kafka.produce("t", 0, [uptime])).unwrap_err();
+    assert!(error.refuses_records());
+    assert!(error.to_string().starts_with("record batch: timestamp is before"), "{error}");
     // A larger buffer would get this one stored.
     assert!(!block_on(kafka.produce("t", 0, [record(&[0; 300])])).unwrap_err().refuses_records());
     assert!(!Error::Io(Io::TimedOut).refuses_records());
