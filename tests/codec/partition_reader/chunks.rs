@@ -178,7 +178,7 @@ fn a_batch_that_cannot_be_read_says_why_and_can_be_skipped() {
     for (unreadable, advice) in [
         (batch(at(0), &[0, 4], 4, Compression::Snappy), "with snappy"),
         (batch(at(0), &[0, 4], 4, Compression::Zstd), "with zstd"),
-        (batch(at(0), &[0, 4], 4, Compression::Gzip), "Unpacker"),
+        (batch(at(0), &[0, 4], 4, Compression::Gzip), "call with_unpacker"),
         (legacy(1, &[4], Compression::None), "does not read its format"),
     ] {
         let is_message = RecordBatch::decode(&unreadable).is_err();
