@@ -12,17 +12,17 @@ use core::fmt;
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub(crate) enum Subject {
     Incoming = 1,
-    Outgoing,
+    Outgoing = 2,
     /// The buffer of `download` or `chunks`.
-    Page,
+    Page = 3,
     /// The window of an `Unpacker`.
-    Window,
+    Window = 4,
     /// The buffer of a `PartitionWriter`.
-    Writer,
+    Writer = 5,
     /// The buffer of `PartitionReader::read`.
-    Decompressed,
+    Decompressed = 6,
     /// A compressed message of magic 0 or 1.
-    OldMessage,
+    OldMessage = 7,
 }
 
 impl Subject {
@@ -41,8 +41,17 @@ impl Subject {
 
     pub(super) fn of(error: &Error) -> Option<Self> {
         use Subject::*;
-        let all = [Incoming, Outgoing, Page, Window, Writer, Decompressed, OldMessage];
-        all.into_iter().find(|subject| subject.id() == error.field)
+        // Searching an array of the subjects would take more flash.
+        Some(match error.field.bits() {
+            1 => Incoming,
+            2 => Outgoing,
+            3 => Page,
+            4 => Window,
+            5 => Writer,
+            6 => Decompressed,
+            7 => OldMessage,
+            _ => return None,
+        })
     }
 
     /// Prints an error of this subject.

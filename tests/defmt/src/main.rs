@@ -8,6 +8,7 @@ use core::hint::black_box;
 use defmt::{Format, info};
 use kafka_codec::api::cluster_metadata::{ConfigRecord, MetadataRecord, UserScramCredentialRecord};
 use kafka_codec::api::*;
+use kafka_codec::record::PartitionReader;
 use kafka_codec::{Array, Decoder, Message, Records, Result, TaggedField, TaggedFields, Uuid};
 
 /// `run` fails if the stream contains this text.
@@ -26,6 +27,9 @@ fn main() {
     passwords();
     frames();
     if let Err(error) = events().and_then(|()| decoded()) {
+        info!("{}", error);
+    }
+    if let Err(error) = without_page() {
         info!("{}", error);
     }
 }
@@ -139,4 +143,11 @@ fn decoded() -> Result<()> {
     log(AlterConfigsRequest::decode(2, black_box(buffer.get(..len).unwrap_or_default()))?);
     // `api::field_name` has the id in this error as its example.
     AlterConfigsResponse::decode(0, black_box(b"\0\0\0\0\0\0\0\x01\0\0\0\x09abc")).map(log)
+}
+
+/// Fails for a buffer, which the log has to name.
+fn without_page() -> Result<()> {
+    let mut decoder = Decoder::new(&fetch::FetchResponse::SCHEMA, 4, 8)?;
+    let Some(event) = decoder.next(&mut [0; 8].as_slice())? else { return Ok(()) };
+    PartitionReader::new(0).chunks(&mut []).next(&event).map(drop)
 }
