@@ -27,14 +27,20 @@ fuzz_target!(|input: &[u8]| {
     let outcome = chunks(&body, usize::from(*page) + 1, sizes);
     assert_eq!(outcome, chunks(&body, LIMIT, &[]), "in other chunks");
 
-    let ((verified, offset, result), (expected, stream_offset, stream_result)) =
-        (outcome, stream(&body));
+    let (verified, offset, result) = outcome;
+    let ((expected, stream_offset, stream_result), last_offset) = stream(&body);
     // Only `stream` reads messages of magic 0 and 1.
     if !result.is_err_and(|error| error.kind == ErrorKind::Batch(BatchFault::Magic)) {
         assert_eq!(result, stream_result);
         // If a batch with the right checksum cannot be read to its end, `stream` stays after the records that it has returned.
-        let has_kept = result.is_err() && verified.len() < expected.len() && offset < stream_offset;
-        assert!(offset == stream_offset || has_kept);
+        if offset != stream_offset {
+            assert_ne!(result.expect_err("they differ").kind, ErrorKind::Batch(BatchFault::Crc));
+            assert!(verified.len() < expected.len() && offset < stream_offset);
+            assert!(
+                stream_offset - 1 <= last_offset,
+                "has passed a record that it has not returned"
+            );
+        }
     }
     assert!(verified.len() == expected.len() || result.is_err() && verified.len() < expected.len());
     for (record, expected) in verified.into_iter().zip(expected) {
@@ -94,19 +100,22 @@ fn chunks(body: &[u8], page: usize, sizes: &[u8]) -> Outcome<Owned> {
     (verified, reader.next_offset(), result)
 }
 
-/// Returns `None` for each record that is too large.
-fn stream(body: &[u8]) -> Outcome<Option<Owned>> {
+/// Returns `None` for each record that is too large, and also the highest offset of the records.
+fn stream(body: &[u8]) -> (Outcome<Option<Owned>>, i64) {
+    let mut last_offset = -1;
     let (mut buffer, mut window, mut found) = (vec![0xa5; LIMIT], vec![0xa5; LIMIT], vec![]);
     let (mut reader, mut unpacker) = (PartitionReader::new(0), Unpacker::new(&mut window));
     let mut records = reader.stream(&mut buffer).with_unpacker(&mut unpacker);
     let result = walk(body, &[], |event| {
         while let Some(record) = records.next(event)? {
-            found.push(match record {
-                StreamedRecord::Whole(record) => Some(owned(&record)),
-                StreamedRecord::TooLarge { .. } => None,
-            });
+            let (offset, record) = match record {
+                StreamedRecord::Whole(record) => (record.offset, Some(owned(&record))),
+                StreamedRecord::TooLarge { offset, .. } => (offset, None),
+            };
+            last_offset = last_offset.max(offset);
+            found.push(record);
         }
         Ok(())
     });
-    (found, reader.next_offset(), result)
+    ((found, reader.next_offset(), result), last_offset)
 }

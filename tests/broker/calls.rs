@@ -206,9 +206,11 @@ fn deliver_goes_on_in_a_recreated_topic() {
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn a_batch_above_the_incoming_buffer_takes_the_documented_traffic() {
-    for (name, count, incoming, expected) in
-        [("batch-128k", 1_160, 4_096, 1.9..2.1), ("batch-1m", 9_000, 512, 60.0..66.0)]
-    {
+    for (name, count, incoming, expected) in [
+        ("batch-16k", 145, 512, 1.9..2.2),
+        ("batch-128k", 1_160, 4_096, 1.9..2.1),
+        ("batch-1m", 9_000, 512, 60.0..66.0),
+    ] {
         let values = values(count);
         fill(name, &values, count);
         let traffic = |incoming, reader| {
