@@ -31,7 +31,7 @@ pub(in crate::connection) struct Fetch<'t> {
     content: Content,
 }
 
-/// The most that the response has had so far.
+/// The parts of the response that have been read so far.
 #[derive(Clone, Copy, PartialEq)]
 enum Content {
     Nothing,
@@ -171,13 +171,14 @@ impl<'t> Fetch<'t> {
                 Next::End => return Ok(Progress::Done(false)),
             };
             let value = kafka.calls.scan.value();
-            self.read_end(field, value, feed.log_end_mut());
+            self.note_field(field, value, feed.log_end_mut());
             feed.read_number(field, value)?;
         }
     }
 
-    /// Takes the number or length of a field, and updates `end`, the committed end of the partition.
-    fn read_end(&mut self, field: FieldId, value: i64, end: &mut i64) {
+    /// Takes the number or length of a field. Notes where the records begin, and updates `end`, the committed end of the partition.
+    fn note_field(&mut self, field: FieldId, value: i64, end: &mut i64) {
+        // The last stable offset follows the high watermark, and is -1 if the broker does not know it.
         if field == PartitionData::high_watermark {
             self.is_one_short = false;
             *end = value;

@@ -15,8 +15,9 @@ macro_rules! cursors {
             /// handling a record fails or is cancelled, the next fetch begins with that record.
             ///
             /// No record is returned before a checksum has vouched for its bytes. So a batch that is larger than the connection's
-            /// incoming buffer is fetched once to verify it, and once more for each 32 times that buffer. A larger buffer avoids
-            /// that, and so does [`without_crc_checks`](crate::record::PartitionReader::without_crc_checks). If a batch is damaged or
+            /// incoming buffer is fetched at least twice: first to verify it, and then to return its records. One response can
+            /// return up to 32 times the size of that buffer. A larger buffer avoids the repetition, and
+            /// so does [`without_crc_checks`](crate::record::PartitionReader::without_crc_checks). If a batch is damaged or
             /// cannot be decompressed, `next` fails, and the reader stays after the last record that was verified.
             $fetching of $connection over $io, $async, $await, RecordFeed => StreamedRecord
         }

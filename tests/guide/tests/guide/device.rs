@@ -122,7 +122,7 @@ fn a_quota_is_waited_out_on_the_same_connection() {
         device.cluster().set_produce_quota(Some(10));
         device.assert_all_stored(|_| {});
         assert_eq!((device.connections(), device.logged("")), (2, 0), "{service:?}");
-        // Without the quota, each reading would have a request of its own.
+        // The readings share requests, which shows that the quota has delayed them.
         assert!(device.cluster().requests(ApiKey::PRODUCE) < 30, "{service:?}");
     }
 }
