@@ -25,7 +25,7 @@ from processes import PATIENCE, Client, Gateway, wait_until
 LEADER = 2
 LOGIN = {"security.protocol": "SASL_PLAINTEXT", "sasl.username": "alice", "sasl.password": "alice-secret"}
 # The manual's settings for a slow link.
-FOR_10_KB_A_SECOND = {"socket.send.buffer.bytes": 65_536, "batch.size": 50_000}
+FOR_10_KB_A_SECOND = {"socket.send.buffer.bytes": 16_384, "batch.size": 20_000}
 
 
 class Sent(NamedTuple):
