@@ -15,6 +15,8 @@ type Versions = RangeInclusive<i16>;
 pub(crate) struct Apis {
     release: Release,
     service: Option<Service>,
+    /// The text that Metadata puts before the cluster id.
+    cluster_id_prefix: &'static str,
     limits: BTreeMap<ApiKey, Versions>,
     disabled: BTreeSet<ApiKey>,
 }
@@ -24,8 +26,12 @@ impl Apis {
         new!(Self { release })
     }
 
-    pub(crate) const fn imitate(&mut self, service: Service) {
+    /// Adopts a service. Its form of the cluster id is left out if a client `knows_cluster_id`.
+    pub(crate) fn imitate(&mut self, service: Service, knows_cluster_id: bool) {
         self.service = Some(service);
+        if !knows_cluster_id {
+            self.cluster_id_prefix = if service == Service::Redpanda { "redpanda." } else { "" };
+        }
     }
 
     pub(crate) fn limit(&mut self, api: ApiKey, versions: Versions) {
@@ -99,6 +105,28 @@ impl Apis {
     /// Returns `true` if ListOffsets treats every client as a consumer.
     pub(crate) fn ignores_replica_id(&self) -> bool {
         self.service == Some(Service::Redpanda)
+    }
+
+    /// Returns `true` if Fetch does not tell where a log diverges.
+    pub(crate) fn ignores_last_fetched_epoch(&self) -> bool {
+        self.service == Some(Service::Redpanda)
+    }
+
+    /// Returns `true` if the acknowledgement of a duplicate has the timestamp of the stored batch, also with CreateTime.
+    pub(crate) fn names_time_of_duplicates(&self) -> bool {
+        self.service != Some(Service::Redpanda)
+    }
+
+    pub(crate) const fn cluster_id_prefix(&self) -> &'static str {
+        self.cluster_id_prefix
+    }
+
+    /// Returns the last stable offset of a partition without transactions.
+    pub(crate) const fn last_stable_offset(&self, high_watermark: i64) -> i64 {
+        match self.service {
+            Some(Service::EventHubs) => high_watermark - 1,
+            _ => high_watermark,
+        }
     }
 
     /// Returns `true` if followers serve only Fetch requests that have a rack id.

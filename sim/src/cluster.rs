@@ -10,7 +10,7 @@ use crate::settings::Settings;
 use crate::simulation::Simulation;
 use crate::state::State;
 use crate::stream::Stream;
-use crate::topics::{Partition, Record, place};
+use crate::topics::{Partition, Record, Topics, place};
 use crate::traffic::Traffic;
 use kafka_codec::ApiKey;
 use kafka_codec::api::create_topics::CreatableTopic;
@@ -30,6 +30,10 @@ use std::time::Duration;
 /// [`next_event`](Self::next_event) when it has nothing to do.
 #[derive(Clone, Debug)]
 pub struct Cluster(Rc<RefCell<Simulation>>);
+
+/// The topics of a cluster at one moment, for [`Cluster::restore`].
+#[derive(Clone, Debug)]
+pub struct Backup(Topics);
 
 impl Default for Cluster {
     fn default() -> Self {
@@ -206,8 +210,11 @@ impl Cluster {
     }
 
     /// Adopts the API versions and limits of another service.
+    ///
+    /// Once a client has asked for metadata, the cluster id stays as it is, since another one would stand for another cluster.
     pub fn imitate(&self, service: Service) {
-        self.state_mut().apis.imitate(service);
+        let is_known = self.requests(ApiKey::METADATA) > 0;
+        self.state_mut().apis.imitate(service, is_known);
     }
 }
 
@@ -275,6 +282,23 @@ impl Cluster {
     /// If there is no such partition.
     pub fn elect_unclean(&self, topic: &str, partition: i32, keep: i64) {
         self.change(|state| state.topics.elect_unclean(topic, partition, keep, &state.brokers));
+    }
+
+    /// Returns a copy of all topics, with their records, leaders and producers.
+    pub fn back_up(&self) -> Backup {
+        Backup(self.state().topics.clone())
+    }
+
+    /// Restores the topics of a backup, and closes all connections.
+    ///
+    /// The topics keep their ids, but their logs and their leader epochs go back. Groups keep their offsets. The cluster has to have
+    /// the brokers that it had at the backup.
+    pub fn restore(&self, backup: &Backup) {
+        self.brokers().into_iter().for_each(|(node, _)| self.0.borrow_mut().cut_broker(node));
+        self.change(|state| {
+            state.topics = backup.0.clone();
+            state.topics.update(&state.brokers);
+        });
     }
 }
 

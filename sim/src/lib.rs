@@ -69,7 +69,7 @@ mod time;
 mod topics;
 mod traffic;
 
-pub use cluster::Cluster;
+pub use cluster::{Backup, Cluster};
 pub use complaints::{Complaint, Reason};
 pub use faults::{Effect, Fault};
 pub use network::Link;

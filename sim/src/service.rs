@@ -14,17 +14,18 @@ pub enum Service {
     /// Azure Event Hubs.
     ///
     /// Known: Produce up to version 7, Fetch 4 to 6, ListOffsets up to 8 and Metadata up to 5. Connections are closed
-    /// after 240 idle seconds, and at a request of more than 1,046,528 bytes.
+    /// after 240 idle seconds, and at a request of more than 1,046,528 bytes. The last stable offset is one below the high
+    /// watermark, although the newest record can be read.
     ///
     /// Assumed: DescribeProducers and OffsetForLeaderEpoch are missing. Other APIs have the versions of Kafka 2.1.
     EventHubs,
-    /// Redpanda, as of December 2024.
+    /// Redpanda 26.2.
     ///
-    /// Known: Produce up to version 7, Fetch up to 11, ListOffsets up to 4, and DescribeProducers. ListOffsets ignores the
-    /// replica id. A follower refuses a Fetch request without a rack id, with `NotLeaderOrFollower`. Producers expire after
-    /// 7 days. In SCRAM, the salt and the broker's part of the nonce have 130 bytes each.
-    ///
-    /// Assumed: there are no topic ids, with Metadata up to version 8 and OffsetCommit and OffsetFetch up to 7.
+    /// Known: the highest version of each API, such as Produce 7, Fetch 13, ListOffsets 6 and Metadata 12, so topics have ids. The
+    /// cluster id begins with `redpanda.`. ListOffsets ignores the replica id, and Fetch ignores the last fetched epoch. A follower
+    /// refuses a Fetch request without a rack id, with `NotLeaderOrFollower`. The acknowledgement of a duplicate has no timestamp,
+    /// unless the topic has LogAppendTime. Producers expire after 7 days. In SCRAM, the salt and the broker's part of the nonce have
+    /// 130 bytes each.
     Redpanda,
     /// WarpStream.
     ///
@@ -52,16 +53,33 @@ impl Service {
             (Self::EventHubs, ApiKey::OFFSET_FOR_LEADER_EPOCH) => return None,
             (Self::EventHubs | Self::Kafka2_1, _) => 0..=highest_in_kafka_2_1(api)?,
 
-            (Self::Redpanda, ApiKey::PRODUCE) => 0..=7,
-            (Self::Redpanda, ApiKey::FETCH) => 4..=11,
-            (Self::Redpanda, ApiKey::LIST_OFFSETS) => 0..=4,
-            (Self::Redpanda, ApiKey::METADATA) => 0..=8,
-            (Self::Redpanda, ApiKey::OFFSET_COMMIT | ApiKey::OFFSET_FETCH) => 0..=7,
+            (Self::Redpanda, _) => versions_in_redpanda(api)?,
 
             (Self::WarpStream, ApiKey::DESCRIBE_PRODUCERS) => return None,
-            (Self::Redpanda | Self::WarpStream, _) => 0..=i16::MAX,
+            (Self::WarpStream, _) => 0..=i16::MAX,
         })
     }
+}
+
+const fn versions_in_redpanda(api: ApiKey) -> Option<RangeInclusive<i16>> {
+    Some(match api {
+        ApiKey::FETCH => 4..=13,
+        ApiKey::METADATA => 0..=12,
+        ApiKey::OFFSET_COMMIT | ApiKey::OFFSET_FETCH => 1..=8,
+        ApiKey::PRODUCE | ApiKey::CREATE_TOPICS => 0..=7,
+        ApiKey::LIST_OFFSETS | ApiKey::JOIN_GROUP => 0..=6,
+        ApiKey::FIND_COORDINATOR
+        | ApiKey::HEARTBEAT
+        | ApiKey::LEAVE_GROUP
+        | ApiKey::SYNC_GROUP
+        | ApiKey::API_VERSIONS
+        | ApiKey::OFFSET_FOR_LEADER_EPOCH => 0..=4,
+        ApiKey::INIT_PRODUCER_ID => 0..=3,
+        ApiKey::SASL_AUTHENTICATE => 0..=2,
+        ApiKey::SASL_HANDSHAKE => 0..=1,
+        ApiKey::DESCRIBE_PRODUCERS => 0..=0,
+        _ => return None,
+    })
 }
 
 const fn highest_in_kafka_2_1(api: ApiKey) -> Option<i16> {

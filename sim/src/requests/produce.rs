@@ -153,7 +153,9 @@ fn write(
         error => error,
     })?;
     if let Some(known) = partition.producers().check(&batch.header())? {
-        return Ok(Stored { header: known, log_append_time: known.max_timestamp, leader_epoch });
+        let has_time = config.has_append_time || state.apis.names_time_of_duplicates();
+        let log_append_time = if has_time { known.max_timestamp } else { NO_TIMESTAMP };
+        return Ok(Stored { header: known, log_append_time, leader_epoch });
     }
     let header = state.topics.append(&name, part.index, &batch, timestamp, &state.brokers);
     let log_append_time = if config.has_append_time { timestamp } else { -1 };

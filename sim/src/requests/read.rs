@@ -117,11 +117,11 @@ fn read<'a>(
     let FetchPartition { fetch_offset, last_fetched_epoch, .. } = wanted.part;
     let empty = new!(PartitionData {
         high_watermark,
-        last_stable_offset: high_watermark,
+        last_stable_offset: state.apis.last_stable_offset(high_watermark),
         log_start_offset: log.start()
     });
     ensure(fetch_offset >= log.start(), ErrorCode::OffsetOutOfRange)?;
-    if last_fetched_epoch >= 0 {
+    if last_fetched_epoch >= 0 && !state.apis.ignores_last_fetched_epoch() {
         let end = partition
             .epochs()
             .end_of(last_fetched_epoch, log_end)

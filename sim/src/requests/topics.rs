@@ -48,9 +48,10 @@ pub(super) fn metadata(state: &mut State, call: &Call) -> Handled {
     );
     let topics = call
         .list(found.iter().map(|(key, topic)| describe_topic(state, call, &request, *key, *topic)));
+    let cluster_id = [state.apis.cluster_id_prefix(), state.cluster_id()].concat();
     let answer = call.respond(&new!(MetadataResponse {
         brokers,
-        cluster_id: Some(state.cluster_id()),
+        cluster_id: Some(&cluster_id),
         controller_id: brokers.get(0).map_or(-1, |broker| broker.node_id),
         topics,
         cluster_authorized_operations: if request.include_cluster_authorized_operations {

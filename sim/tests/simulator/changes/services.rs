@@ -53,7 +53,7 @@ fn a_request_beyond_a_limit_closes_the_connection() {
 fn services_offer_their_own_versions_and_take_records() {
     for (service, fetch, describes_producers) in [
         (Service::EventHubs, 4..=6, false),
-        (Service::Redpanda, 4..=11, true),
+        (Service::Redpanda, 4..=13, true),
         (Service::WarpStream, 4..=18, false),
         (Service::Kafka2_1, 4..=10, false),
     ] {
@@ -125,4 +125,21 @@ fn followers_of_redpanda_serve_only_consumers_with_a_rack_id() {
     assert_eq!(fetch(&redpanda, 1, ""), Ok(()));
     assert_eq!(fetch(&redpanda, 2, ""), Err(ErrorCode::NotLeaderOrFollower));
     assert_eq!(fetch(&redpanda, 2, "west"), Ok(()));
+}
+
+#[test]
+fn event_hubs_serves_the_record_at_its_last_stable_offset() {
+    let cluster = imitating(Service::EventHubs);
+    cluster.append("t", 0, None, b"newest");
+    cluster.advance(DAY);
+    let partitions = [FetchPartition { partition_max_bytes: 1_000, ..Default::default() }];
+    let topics =
+        [FetchTopic { topic: "t", partitions: (&partitions).into(), ..Default::default() }];
+    let request = FetchRequest { topics: (&topics).into(), ..Default::default() };
+    with(dial(&cluster, 1), |kafka| {
+        let topic = kafka.call(&request).unwrap().responses.get(0).unwrap();
+        let partition = topic.partitions.get(0).unwrap();
+        assert_eq!((partition.high_watermark, partition.last_stable_offset), (1, 0));
+        assert!(!partition.records.unwrap().0.is_empty());
+    });
 }
