@@ -32,7 +32,7 @@
 /**
  * The bytes at the start of a sensor's memory that hold its state. It is a multiple of 8.
  */
-#define KAFKA_SENSOR_STATE_SIZE (1320 + 40 * sizeof(void *))
+#define KAFKA_SENSOR_STATE_SIZE (1344 + 40 * sizeof(void *))
 
 /**
  * The bytes at the start of a subscription's memory that hold its state. It is a multiple of 8.
@@ -261,7 +261,7 @@
 #define KAFKA_SENSOR_DOUBT_BATCH_BROKEN 5
 
 /**
- * The broker has rejected the sequence numbers, as it does after a restored backup or an unclean election.
+ * The broker has rejected the sequence numbers, or has older records with them, as after a restored backup or an unclean election.
  */
 #define KAFKA_SENSOR_DOUBT_OUT_OF_SEQUENCE 6
 
@@ -278,7 +278,7 @@
 #define KAFKA_SENSOR_DOUBT_STATE_LOST 8
 
 /**
- * The search has not found an unacknowledged batch, but the broker has the APIs of a Kafka before 2.8, and may hide it.
+ * The search has not found an unacknowledged batch, but the broker is Redpanda or older than Kafka 2.8, and may hide it.
  */
 #define KAFKA_SENSOR_DOUBT_OLD_BROKER 9
 

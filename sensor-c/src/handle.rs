@@ -18,7 +18,7 @@ const ALIGNMENT: usize = 8;
 const MAX_MEMORY: usize = 1 << 30;
 
 /// KAFKA_SENSOR_STATE_SIZE, which cbindgen.toml defines for C.
-pub(crate) const STATE_SIZE: usize = 1320 + 40 * size_of::<usize>();
+pub(crate) const STATE_SIZE: usize = 1344 + 40 * size_of::<usize>();
 
 pub(crate) type Sensor = kafka_sensor::Sensor<'static, Driver, &'static mut [u8]>;
 

@@ -16,7 +16,7 @@ pub const KAFKA_SENSOR_DOUBT_LOG_GAP: c_int = 3;
 pub const KAFKA_SENSOR_DOUBT_TARGET_CHANGED: c_int = 4;
 /// An unacknowledged batch could not be built again, after a drop, damage or a change of the buffer.
 pub const KAFKA_SENSOR_DOUBT_BATCH_BROKEN: c_int = 5;
-/// The broker has rejected the sequence numbers, as it does after a restored backup or an unclean election.
+/// The broker has rejected the sequence numbers, or has older records with them, as after a restored backup or an unclean election.
 pub const KAFKA_SENSOR_DOUBT_OUT_OF_SEQUENCE: c_int = 6;
 /// The records were stored with another device id.
 pub const KAFKA_SENSOR_DOUBT_INHERITED: c_int = 7;
@@ -24,7 +24,7 @@ pub const KAFKA_SENSOR_DOUBT_INHERITED: c_int = 7;
 /// damaged, and the counts have restarted at zero. Or a page that holds one copy can no longer be erased, and the
 /// counts may have returned to earlier values.
 pub const KAFKA_SENSOR_DOUBT_STATE_LOST: c_int = 8;
-/// The search has not found an unacknowledged batch, but the broker has the APIs of a Kafka before 2.8, and may hide it.
+/// The search has not found an unacknowledged batch, but the broker is Redpanda or older than Kafka 2.8, and may hide it.
 pub const KAFKA_SENSOR_DOUBT_OLD_BROKER: c_int = 9;
 
 /// The fate of all records that the store has ever taken. The counts survive restarts, as they were when a flush ended.

@@ -51,8 +51,8 @@ pub enum Skip {
     /// The log has lost commands that the device has read, as after an unclean leader election. Reading continues where the
     /// logs diverge, which is after this offset.
     ///
-    /// Before Kafka 2.7, or if a topic without an id was recreated, the broker cannot tell that place. Reading then starts again
-    /// at the oldest command, so expect commands that the device may have obeyed before.
+    /// The broker cannot tell that place after a restore from a backup, before Kafka 2.7, or if a topic without an id was recreated.
+    /// Reading then starts again at the oldest command, so expect commands that the device may have obeyed before.
     Truncated,
 }
 

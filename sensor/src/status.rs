@@ -133,8 +133,8 @@ pub enum Cause {
     /// - `InvalidTopicException`, `InvalidRequiredAcks` or `UnsupportedForMessageFormat`: check the configuration of
     ///   the topic and the broker.
     ///
-    /// `FencedLeaderEpoch` means that the brokers that respond have older metadata than the sensor has seen. If it persists because
-    /// the cluster was restored from a backup, create the topic of the commands again.
+    /// `FencedLeaderEpoch` means that the brokers that respond have older metadata than the sensor has seen, and that it has yet to
+    /// reach the others. If all of them agree, the cluster was restored from a backup, which the sensor reports as a skip.
     Broker(ErrorCode),
     /// The broker supports no version of this API that the sensor can use.
     ///
@@ -192,8 +192,9 @@ pub enum Doubt {
     ///
     /// To avoid this, flush before the store fills up, and before a `reset` or an update that shrinks the buffer.
     BatchBroken = 5,
-    /// The broker has rejected the batch's sequence numbers, as it does after a restored backup or an unclean leader
-    /// election. The sensor gets a new producer id and resends the records.
+    /// The broker has rejected the batch's sequence numbers, or has older records with them. That happens after an unclean
+    /// leader election, and after the cluster or the flash was restored from a backup. The sensor gets a new producer id and
+    /// resends the records.
     OutOfSequence = 6,
     /// The records were stored with another [device id](crate::Config::device_id), so the store may be a copy from a
     /// device that delivers them too.
@@ -206,9 +207,8 @@ pub enum Doubt {
     ///
     /// If `send` also fails with [`Cause::Flash`], flush and then move the store to another region.
     StateLost = 8,
-    /// The search has not found a batch in doubt, but the broker's API versions are those of Kafka before 2.8. Some
-    /// brokers with these versions, such as Redpanda, hide records that are not replicated yet, so the log may have the
-    /// batch after all.
+    /// The search has not found a batch in doubt, but the broker is Redpanda, or has the API versions of Kafka before 2.8.
+    /// Such a broker may hide records that are not replicated yet, so the log may have the batch after all.
     ///
     /// Use Kafka 2.8 or later, or avoid most searches with
     /// [`Config::producer_id_expiration`](crate::Config::producer_id_expiration).

@@ -1,11 +1,10 @@
 //! The program's timer and clock.
 
 use core::time::Duration;
+use kafka_codec::session::client_rules::is_plausible_time;
 
 /// Kafka's timestamp for a record without a time.
 pub(crate) const NO_TIMESTAMP: i64 = -1;
-/// The start of 2020.
-const EARLIEST_UNIX_MILLIS: i64 = 1_577_836_800_000;
 
 /// The current time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,14 +19,8 @@ pub struct Time {
 impl Time {
     /// Returns the time of day as Kafka's timestamp, or else [`NO_TIMESTAMP`].
     pub(crate) fn timestamp(self) -> i64 {
-        self.unix_millis.filter(is_plausible).unwrap_or(NO_TIMESTAMP)
+        self.unix_millis.filter(|time| is_plausible_time(*time)).unwrap_or(NO_TIMESTAMP)
     }
-}
-
-/// Returns `false` for the time of a clock that was never set. It counts from 1970 or 2000, and brokers would delete such
-/// records at once.
-pub(crate) const fn is_plausible(unix_millis: &i64) -> bool {
-    *unix_millis >= EARLIEST_UNIX_MILLIS
 }
 
 /// A span of time that has begun. The count may wrap during it. After 49.7 days, the count passes `start` again, so a

@@ -99,6 +99,11 @@ part_released() {
     tools/released/programs.py
 }
 
+# The last release of the sensor takes over today's stores, as after a rollback of the firmware.
+part_rollback() {
+    tools/released/rollback
+}
+
 # Builds the packages as users get them, with their doctests and examples, and compares them with the last release.
 part_publish() {
     cargo package --allow-dirty "${packages[@]}"

@@ -12,7 +12,9 @@ use kafka_codec::api::constants::IsolationLevel;
 use kafka_codec::api::fetch::{
     AbortedTransaction, EpochEndOffset, FetchPartition, FetchRequest, FetchTopic, PartitionData,
 };
-use kafka_codec::api::metadata::{MetadataResponsePartition, MetadataResponseTopic};
+use kafka_codec::api::metadata::{
+    MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
+};
 use kafka_codec::{ApiKey, ErrorCode, EventKind, Pinned, Uuid, compose};
 
 /// The first version of Fetch that names a topic by its id.
@@ -40,11 +42,14 @@ pub(crate) trait Reader {
 
     fn route(&self) -> &Route;
 
-    /// Moves the route on to the next address.
+    /// Moves the route on to the next address, or back to the leader after a check.
     fn skip_address(&mut self, config: &Config<'_>);
 
     /// Prepares the route for a new connection. `number` differs from one connection to the next.
     fn prepare_route(&mut self, config: &Config<'_>, number: u32);
+
+    /// Returns `true` while the route leads to another broker only to check that the leader has not been replaced.
+    fn is_checking(&self) -> bool;
 
     /// Ends the current receive loop.
     fn end_loop(&mut self);
@@ -95,11 +100,11 @@ impl Reader for Inbox<'_> {
     }
 
     fn has_turn(&self) -> bool {
-        self.saved.has_turn
+        self.saved.has_turn()
     }
 
     fn set_turn(&mut self, has_turn: bool) {
-        self.saved.has_turn = has_turn;
+        self.saved.set_turn(has_turn);
     }
 
     fn route(&self) -> &Route {
@@ -107,7 +112,13 @@ impl Reader for Inbox<'_> {
     }
 
     fn skip_address(&mut self, config: &Config<'_>) {
-        self.saved.route.skip(config);
+        let is_checking = self.is_checking();
+        let route = &mut self.saved.route;
+        match self.usual_turn.take() {
+            // Nothing speaks against the leader, and a firewall may hide all other brokers. The next check tries another one.
+            Some(turn) if is_checking => (route.turn, route.tries_leader) = (turn, true),
+            _ => route.skip(config),
+        }
     }
 
     fn prepare_route(&mut self, config: &Config<'_>, number: u32) {
@@ -117,6 +128,10 @@ impl Reader for Inbox<'_> {
             self.usual_turn = Some(core::mem::replace(&mut route.turn, turn));
             route.skip(config);
         }
+    }
+
+    fn is_checking(&self) -> bool {
+        self.usual_turn.is_some() && !self.saved.route.tries_leader
     }
 
     fn end_loop(&mut self) {
@@ -187,6 +202,11 @@ impl Reader for Inbox<'_> {
     ) -> bool {
         use EventKind::*;
         match (step, *event) {
+            (Step::Metadata, I32(MetadataResponseBroker::node_id, id))
+                if id >= self.saved.route.node_id || !self.saved.asks_all() =>
+            {
+                response.witness = Some(response.witness.map_or(id, |lowest| lowest.min(id)))
+            }
             (Step::Metadata, Array(field, count)) if field == MetadataResponseTopic::partitions => {
                 response.partition = Some(self.partition).filter(|index| *index < count);
                 self.leader_epoch = -1;
@@ -197,10 +217,12 @@ impl Reader for Inbox<'_> {
                 self.leader_epoch = epoch
             }
             (Step::Commands, I16(PartitionData::error_code, code)) => response.error = code,
-            (
-                Step::Commands,
-                I64(PartitionData::high_watermark | PartitionData::last_stable_offset, end @ 0..),
-            ) => self.fetch.stable_end = end,
+            (Step::Commands, I64(PartitionData::high_watermark, end)) => {
+                self.fetch.stable_end = end
+            }
+            (Step::Commands, I64(PartitionData::last_stable_offset, end @ 0..)) => {
+                self.fetch.note_last_stable_offset(end)
+            }
             (Step::Commands, I64(EpochEndOffset::end_offset, end)) => self.fetch.epoch_end = end,
             (Step::Commands, I64(AbortedTransaction::producer_id, id)) => {
                 self.note_aborted_producer(id)
@@ -239,9 +261,14 @@ impl Reader for Inbox<'_> {
                 self.saved.route.set_versions(None)
             }
             (Step::Metadata, ErrorCode::None) => {
-                self.set_log(&connection.response.log()?)?;
+                let log = connection.response.log()?;
                 // Until this connection has confirmed the leader, the epoch may be another broker's.
                 self.saved.route.set_versions(None);
+                if self.has_lower_epoch(&log) && !self.have_all_agreed(&connection.response) {
+                    return self.ask_witness(connection, config, host);
+                }
+                self.saved.set_asks_all(false);
+                self.set_log(&log);
                 let knowledge = connection.follow_leader(&mut self.saved.route, config, host)?;
                 // A check that finds the same leader leaves nothing to save, and so does not wear the flash.
                 if let Some(turn) =
@@ -260,5 +287,37 @@ impl Reader for Inbox<'_> {
             (_, code) => return Err(Cause::Broker(code)),
         }
         Ok(true)
+    }
+}
+
+/// A lower leader epoch comes from a broker with outdated metadata, or from a cluster that was restored from a backup. As in
+/// kafka-edge, it counts only once all brokers have named one. They are asked in the order of their ids, so the route's node id
+/// tells how far that has got, also after a restart.
+impl Inbox<'_> {
+    /// Returns `true` if a Metadata response lists no broker that has yet to be asked.
+    fn have_all_agreed(&self, response: &Response) -> bool {
+        self.saved.asks_all() && response.witness.is_none()
+    }
+
+    /// Acts on metadata with a lower leader epoch. Returns `false` if another broker has to be asked next.
+    fn ask_witness(
+        &mut self,
+        connection: &mut Connection,
+        config: &Config<'_>,
+        host: &[u8],
+    ) -> Result<bool, Cause> {
+        connection.response.leader = connection.response.witness;
+        let knowledge = connection.follow_leader(&mut self.saved.route, config, host)?;
+        self.saved.set_asks_all(true);
+        if knowledge == Some(Knowledge::Leader) {
+            // The response is from that broker itself.
+            self.saved.route.node_id = self.saved.route.node_id.saturating_add(1);
+            self.saved.route.set_versions(None);
+            connection.surprises = 0;
+            self.attempts.end_backoff();
+        }
+        connection.command_knowledge = Knowledge::Nothing;
+        self.attempts.cause = Cause::Broker(ErrorCode::FencedLeaderEpoch);
+        Ok(knowledge.is_some())
     }
 }

@@ -22,6 +22,7 @@ use kafka_codec::api::sasl_handshake::SaslHandshakeResponse;
 use kafka_codec::frame::FrameDecoder;
 use kafka_codec::record::hash_key;
 use kafka_codec::schema::MessageSchema;
+use kafka_codec::session::client_rules::ClusterKind;
 use kafka_codec::{ApiKey, Decoder, ErrorCode, EventKind, Message};
 
 /// The size above which a frame is taken for another protocol. An alert of TLS or a reply of HTTP is far above it.
@@ -54,12 +55,17 @@ pub(crate) struct Response {
     pub(super) versions: Versions,
     /// An offset or a producer id.
     pub(super) number: i64,
+    /// The timestamp that the broker names for the batch, or -1.
+    pub(super) append_time: i64,
     pub(super) epoch: i16,
+    pub(super) cluster_kind: ClusterKind,
     pub(super) cluster: u32,
     pub(super) topic_id: TopicId,
     /// The device's partition, and its leader if the topic has it.
     pub(super) partition: Option<u32>,
     pub(super) leader: Option<i32>,
+    /// The broker that is next to be asked if the commands have a lower leader epoch than before.
+    pub(super) witness: Option<i32>,
     pub(super) port: u16,
     /// The length of the host name or the challenge in the buffer.
     pub(super) text_len: usize,
@@ -80,10 +86,13 @@ impl Response {
             versions: Versions::UNSUPPORTED,
             number: -1,
             epoch: 0,
+            append_time: -1,
             cluster: 0,
+            cluster_kind: ClusterKind::default(),
             topic_id: TopicId::default(),
             partition: None,
             leader: None,
+            witness: None,
             port: 0,
             text_len: 0,
             at_fault: RecordSet::default(),
@@ -180,6 +189,7 @@ impl Connection {
                 }
                 (Step::Metadata, Str(MetadataResponse::cluster_id, chunk)) => {
                     response.cluster = fingerprint(response.cluster, chunk.bytes);
+                    response.cluster_kind.read_cluster_id(chunk.bytes);
                 }
                 (Step::Metadata, Uuid(MetadataResponseTopic::topic_id, id)) => {
                     response.topic_id.bytes = id.0
@@ -209,6 +219,9 @@ impl Connection {
 
                 (Step::Produce, I32(BatchIndexAndErrorMessage::batch_index, index)) => {
                     response.at_fault.insert(index as u32)
+                }
+                (Step::Produce, I64(PartitionProduceResponse::log_append_time_ms, time)) => {
+                    response.append_time = time
                 }
 
                 (Step::ProducerId, I16(InitProducerIdResponse::producer_epoch, epoch)) => {

@@ -8,6 +8,7 @@ use crate::status::Cause;
 use crate::store::fingerprint;
 use kafka_codec::Chunk;
 use kafka_codec::record::{BatchHeader, Compression, RecordDecoder, RecordEvent};
+use kafka_codec::session::client_rules::is_one_short;
 
 /// The most that one Fetch asks for. Commands come after their response, which has to end within a wake on a slow link.
 const MAX_FETCH_BYTES: u32 = 4_096;
@@ -17,6 +18,8 @@ pub(crate) struct Fetch {
     progress: Progress,
     /// The offset before which all transactions have ended, or -1.
     pub(crate) stable_end: i64,
+    /// `true` if that is the high watermark, although the broker has stated the offset before it.
+    is_one_short: bool,
     /// The offset at which the leader's log leaves the epoch that the request has named, or -1.
     pub(crate) epoch_end: i64,
     // The list of aborted transactions comes before the records, and can have any size. These three stand in for it. They
@@ -61,6 +64,7 @@ impl Fetch {
             decoder: RecordDecoder::new(),
             progress: Progress::Reading,
             stable_end: -1,
+            is_one_short: false,
             epoch_end: -1,
             is_own_entry: false,
             first_aborted: i64::MAX,
@@ -74,6 +78,14 @@ impl Fetch {
             skip: None,
             packed: None,
             has_advanced: false,
+        }
+    }
+
+    /// Takes the last stable offset, which follows the high watermark.
+    pub(crate) const fn note_last_stable_offset(&mut self, offset: i64) {
+        self.is_one_short = is_one_short(offset, self.stable_end);
+        if !self.is_one_short {
+            self.stable_end = offset;
         }
     }
 }
@@ -250,9 +262,18 @@ impl Inbox<'_> {
 
     /// Takes the end of a response without an error.
     pub(crate) fn end_fetch(&mut self) -> Result<(), Cause> {
-        let Fetch { stable_end, epoch_end, progress, digest, len, has_advanced, .. } = self.fetch;
+        let Fetch { mut stable_end, epoch_end, progress, digest, len, has_advanced, .. } =
+            self.fetch;
         if stable_end < 0 {
             return Err(Cause::Malformed);
+        }
+        if self.fetch.is_one_short
+            && len == 0
+            && epoch_end < 0
+            && self.next.offset == stable_end - 1
+        {
+            // The broker holds the last record back, so its transaction is open.
+            stable_end -= 1;
         }
         self.checked_epoch = self.leader_epoch;
         if (0..self.next.offset).contains(&epoch_end) {

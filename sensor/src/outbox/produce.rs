@@ -4,6 +4,7 @@
 use super::{Batch, Outbox};
 use crate::status::{Cause, Doubt};
 use crate::store::Progress;
+use crate::time::NO_TIMESTAMP;
 use embedded_storage::nor_flash::NorFlash;
 use kafka_codec::ErrorCode;
 
@@ -75,11 +76,13 @@ impl RecordSet {
 }
 
 impl<F: NorFlash> Outbox<'_, F> {
-    /// Takes the response to the batch, which may name the records `at_fault`. After an error, the connection has to be given up.
+    /// Takes the response to the batch, which may name its `append_time` and the records `at_fault`. After an error, the connection
+    /// has to be given up.
     pub(crate) fn handle_produce(
         &mut self,
         error: i16,
         base_offset: i64,
+        append_time: i64,
         at_fault: RecordSet,
     ) -> Result<(), Cause> {
         let code = ErrorCode::from_code(error);
@@ -92,21 +95,22 @@ impl<F: NorFlash> Outbox<'_, F> {
         match verdict {
             // The batch was dropped meanwhile, and is counted already.
             _ if self.batch == Batch::None => {}
+            Verdict::Written if self.acknowledges_copy(append_time) => self.abandon_sequence(),
             Verdict::Written => self.acknowledge(base_offset),
             Verdict::Unclear | Verdict::Rejected => return Err(Cause::Broker(code)),
             // The batch keeps its records and sequence numbers, so the broker still drops it if an earlier attempt was written.
             Verdict::BadTimestamp
                 if self.has_own_timestamps && self.refused_timestamps.extend(at_fault) => {}
             // No resend will settle the earlier attempts, so the search has to.
-            _ if self.is_doubt_uncounted() => self.store.progress_mut().set_batch_time(None),
+            _ if self.is_doubt_uncounted() => self.require_search(),
             Verdict::BadTimestamp if !self.distrusts_clock => self.distrusts_clock = true,
             Verdict::BadTimestamp => return Err(Cause::Broker(code)),
-            Verdict::ProducerGone | Verdict::OutOfSequence => {
-                if verdict == Verdict::OutOfSequence {
-                    self.count_uncertain(batch_end, Doubt::OutOfSequence);
-                }
-                self.give_up(Doubt::OutOfSequence);
-                self.store.progress_mut().set_producer_id(None);
+            Verdict::OutOfSequence => {
+                self.abandon_sequence();
+                return Err(Cause::Broker(code));
+            }
+            Verdict::ProducerGone => {
+                self.abandon_producer();
                 return Err(Cause::Broker(code));
             }
             Verdict::BadRecord => {
@@ -118,5 +122,20 @@ impl<F: NorFlash> Outbox<'_, F> {
             }
         }
         Ok(())
+    }
+
+    /// Returns `true` if an acknowledgement with `append_time` is that of an earlier batch, which a copy of the store has sent.
+    ///
+    /// In a topic with CreateTime, Kafka names a timestamp only for a duplicate. A topic that has changed to LogAppendTime names one
+    /// from after the batch was sent.
+    fn acknowledges_copy(&mut self, append_time: i64) -> bool {
+        let is_copy = self.is_from_copy(append_time)
+            || self.store.progress().has_create_time()
+                && (0..self.first_sent_at).contains(&append_time);
+        // A resend can be a duplicate of its own first attempt, so its timestamp tells nothing about the topic.
+        if append_time < 0 || is_copy || self.first_sent_at != NO_TIMESTAMP {
+            self.store.progress_mut().set_create_time(append_time < 0);
+        }
+        is_copy
     }
 }

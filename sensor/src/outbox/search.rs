@@ -70,7 +70,12 @@ impl<F: NorFlash> Outbox<'_, F> {
     }
 
     fn pass(&mut self, header: &BatchHeader, is_own: bool) {
-        if is_own {
+        let progress = self.store.progress();
+        let has_own_count =
+            header.last_offset_delta as u32 == progress.batch_end - progress.first - 1;
+        if is_own && (!has_own_count || self.is_from_copy(header.max_timestamp)) {
+            return self.abandon_sequence();
+        } else if is_own {
             // Consumers get only replicated records, so this is as good as an acknowledgement.
             return self.acknowledge(header.base_offset);
         }
@@ -134,6 +139,11 @@ impl<F: NorFlash> Outbox<'_, F> {
         let progress = self.store.progress_mut();
         progress.offset = offset;
         progress.note_gap();
+    }
+
+    /// Has the batch searched for, even if the broker still remembers the producer.
+    pub(super) fn require_search(&mut self) {
+        self.spend(1);
     }
 
     /// Gives up the search. The batch is counted, and then resent as it is, since the broker may still drop the copy.

@@ -64,8 +64,8 @@ saved! {
         pub(crate) offset: i64,
         /// The number of bytes that the search for the batch has downloaded.
         pub(crate) searched: u32,
-        /// [`GAP`], plus [`THROTTLE`] for each throttled response in a row.
-        obstacles: u8,
+        /// [`GAP`] and [`CREATE_TIME`], plus [`THROTTLE`] for each throttled response in a row.
+        findings: u8,
         /// The records before this number are not counted as uncertain again.
         pub(crate) uncertain_end: u32,
         pub(crate) delivered: u32,
@@ -118,8 +118,8 @@ saved! {
         /// The target that the route leads to.
         pub(crate) target: u32,
         pub(crate) confirmed: Place,
-        /// `true` if it is their turn for the next connection, and not that of the readings.
-        pub(crate) has_turn: bool,
+        /// [`HAS_TURN`] and [`ASKS_ALL`].
+        flags: u8,
         /// The epoch of a leader whose log has the confirmed place.
         pub(crate) leader_epoch: i32,
         pub(crate) route: Route,
@@ -129,6 +129,13 @@ saved! {
 /// The search has passed records that were removed from the log.
 const GAP: u8 = 1;
 const THROTTLE: u8 = 2;
+/// The last acknowledgement has shown that the topic has CreateTime.
+const CREATE_TIME: u8 = 0x80;
+
+/// The commands get the next connection, and not the readings.
+const HAS_TURN: u8 = 1;
+/// All brokers with a lower id than that of the route have named a lower leader epoch.
+const ASKS_ALL: u8 = 2;
 
 impl Progress {
     pub(crate) const fn partition(&self) -> Option<u32> {
@@ -157,25 +164,35 @@ impl Progress {
 
     /// Forgets what the search for the last batch has spent and met.
     pub(crate) const fn reset_search(&mut self) {
-        (self.searched, self.obstacles) = (0, 0);
+        self.searched = 0;
+        self.findings &= CREATE_TIME;
     }
 
     /// Returns `true` if the search has passed records that were removed from the log.
     pub(crate) const fn has_gap(&self) -> bool {
-        self.obstacles & GAP != 0
+        self.findings & GAP != 0
     }
 
     pub(crate) const fn note_gap(&mut self) {
-        self.obstacles |= GAP;
+        self.findings |= GAP;
     }
 
     /// Returns the number of throttled responses since the search last got further.
     pub(crate) const fn throttles(&self) -> u8 {
-        self.obstacles / THROTTLE
+        (self.findings & !CREATE_TIME) / THROTTLE
     }
 
     pub(crate) const fn set_throttles(&mut self, count: u8) {
-        self.obstacles = self.obstacles & GAP | count.wrapping_mul(THROTTLE);
+        self.findings =
+            self.findings & (GAP | CREATE_TIME) | count.wrapping_mul(THROTTLE) & !CREATE_TIME;
+    }
+
+    pub(crate) const fn has_create_time(&self) -> bool {
+        self.findings & CREATE_TIME != 0
+    }
+
+    pub(crate) const fn set_create_time(&mut self, has_create_time: bool) {
+        set_flag(&mut self.findings, CREATE_TIME, has_create_time);
     }
 
     pub(crate) fn refusal(&self) -> Option<ErrorCode> {
@@ -194,6 +211,29 @@ impl Progress {
     pub(crate) const fn set_doubt(&mut self, doubt: Doubt) {
         self.doubt = doubt as u8;
     }
+}
+
+impl Subscription {
+    pub(crate) const fn has_turn(&self) -> bool {
+        self.flags & HAS_TURN != 0
+    }
+
+    pub(crate) const fn set_turn(&mut self, has_turn: bool) {
+        set_flag(&mut self.flags, HAS_TURN, has_turn);
+    }
+
+    /// Returns `true` while the route leads from broker to broker, to ask each for the leader epoch.
+    pub(crate) const fn asks_all(&self) -> bool {
+        self.flags & ASKS_ALL != 0
+    }
+
+    pub(crate) const fn set_asks_all(&mut self, asks_all: bool) {
+        set_flag(&mut self.flags, ASKS_ALL, asks_all);
+    }
+}
+
+const fn set_flag(flags: &mut u8, flag: u8, is_set: bool) {
+    *flags = if is_set { *flags | flag } else { *flags & !flag };
 }
 
 impl Route {

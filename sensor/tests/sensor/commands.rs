@@ -19,6 +19,21 @@ fn obey(flash: &Chip, cluster: &Cluster, partition: u32) -> Vec<String> {
 }
 
 #[test]
+fn event_hubs_gives_its_newest_command_in_the_same_wake() {
+    let (cluster, partition) = cluster_for(Settings::default(), true);
+    cluster.imitate(Service::EventHubs);
+    let flash = chip();
+    // With some of these counts, a response ends just before the newest command.
+    for count in 0..20 {
+        let values = vec!["set 21 degrees"; count];
+        post(&cluster, partition, &values);
+        let received =
+            receive(&mut boot(&CONFIG, &flash), &mut Link::new(&cluster), partition, 256, MINUTE);
+        assert_eq!(received, (values.iter().map(|value| value.to_string()).collect(), Ok(())));
+    }
+}
+
+#[test]
 fn each_command_comes_once_in_order_on_each_kind_of_broker() {
     let releases = [Release::V3_9, Release::V4_4].map(|release| (release, None));
     let services =

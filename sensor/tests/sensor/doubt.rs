@@ -192,6 +192,17 @@ fn a_broker_that_may_hide_unreplicated_records_cannot_prove_an_absence() {
 }
 
 #[test]
+fn redpanda_is_not_trusted_even_with_the_versions_of_kafka() {
+    let (cluster, flash) = (cluster(), chip());
+    cluster.set_cluster_id("redpanda.1b4e28ba");
+    wake(&CONFIG, &flash, &cluster, &["1"]);
+    let mut sensor = boot(&CONFIG, &flash);
+    sensor.send(b"2").unwrap();
+    leave_in_doubt(&mut sensor, &cluster, UNWRITTEN);
+    assert_eq!(wake(&CONFIG, &flash, &cluster, &[]).doubt, Some(Doubt::OldBroker));
+}
+
+#[test]
 fn a_wake_that_is_long_enough_for_the_first_boot_gets_past_a_doubt() {
     for effect in [WRITTEN, UNWRITTEN] {
         let (cluster, flash) = in_doubt(&CONFIG, 0, effect);

@@ -182,3 +182,24 @@ fn only_the_topic_of_the_readings_is_created() {
     assert_eq!(result, Err(Cause::Broker(ErrorCode::UnknownTopicOrPartition)));
     assert_eq!((log(&cluster), cluster.leader(COMMANDS, 0)), (vec!["1".into()], None));
 }
+
+#[test]
+fn a_check_of_the_leader_tries_one_hidden_broker_briefly() {
+    let device = Device::new(ALL);
+    device.wake(None);
+    let leader = device.cluster.leader(COMMANDS, device.partition as i32).unwrap();
+    let mut checks = 0;
+    for _ in 0..320 {
+        device.cluster.advance(10 * MINUTE);
+        let (expected, start) = (device.post("a", 0..1), device.cluster.now());
+        let link = &mut Link::new(&device.cluster);
+        link.blocked_ports =
+            (1..=3).filter(|node| *node != leader).map(|node| 9_091 + node as u16).collect();
+        let received = receive(&mut boot(&ALL, &device.flash), link, device.partition, 256, MINUTE);
+        let took = (device.cluster.now() - start).as_secs();
+        assert_eq!(received, (expected, Ok(())));
+        assert!(took < 9, "{took} s");
+        checks += u32::from(took > 0);
+    }
+    assert!(checks > 1, "{checks}");
+}

@@ -25,6 +25,7 @@ mod records;
 mod refusals;
 mod released;
 mod reset;
+mod restores;
 mod scram;
 mod silent_chip;
 mod transactions;

@@ -135,6 +135,8 @@ pub(crate) struct Link<'c> {
     pub(crate) interrupted_write: Option<usize>,
     /// `true` if each read takes a millisecond, and returns at most 8 bytes.
     pub(crate) reads_slowly: bool,
+    /// The ports to which a firewall drops all packets.
+    pub(crate) blocked_ports: Vec<u16>,
     pub(crate) writes: usize,
     pub(crate) on_write: Option<Box<dyn FnMut() + 'c>>,
 }
@@ -149,6 +151,7 @@ impl<'c> Link<'c> {
             trickles: false,
             interrupted_write: None,
             reads_slowly: false,
+            blocked_ports: Vec::new(),
             writes: 0,
             on_write: None,
         }
@@ -206,8 +209,9 @@ impl Modem for Link<'_> {
 
     fn connect(&mut self, host: &str, port: u16) -> io::Result<()> {
         assert!(self.stream.is_none(), "the last connection is still open");
-        if host == "blackhole" {
+        if host == "blackhole" || self.blocked_ports.contains(&port) {
             self.cluster.advance(self.timeout);
+            return Err(io::ErrorKind::TimedOut.into());
         }
         self.stream = Some(self.cluster.try_connect(&format!("{host}:{port}"))?);
         Ok(())
