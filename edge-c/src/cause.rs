@@ -83,6 +83,7 @@ pub(crate) fn code_of(cause: Cause) -> c_int {
         Cause::Store(StoreFault::BufferTooSmall) => KAFKA_EDGE_ERROR_STORE_BUFFER,
         Cause::Store(StoreFault::NoRoomForValues) => KAFKA_EDGE_ERROR_STORE_TOO_SMALL,
         Cause::Store(StoreFault::WornOut) => KAFKA_EDGE_ERROR_FLASH_WORN_OUT,
+        Cause::ClockNotSet => KAFKA_EDGE_ERROR_CLOCK_NOT_SET,
         Cause::InheritedRecords => KAFKA_EDGE_ERROR_INHERITED,
         _ => KAFKA_EDGE_ERROR_OTHER,
     }

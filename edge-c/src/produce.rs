@@ -41,7 +41,8 @@ pub struct Record {
     pub headers: *const Header,
     /// The number of headers, up to KAFKA_EDGE_MAX_HEADERS.
     pub header_count: usize,
-    /// The time of the measurement in milliseconds since 1970. With 0 or less, the record gets the time at which it is sent.
+    /// The time of the measurement in milliseconds since 1970. With 0 or less, the record gets the time at which it is sent. It also
+    /// does with another time before 2020, such as an uptime, and the status then has KAFKA_EDGE_ERROR_CLOCK_NOT_SET.
     pub timestamp_ms: i64,
     /// The partition, if `has_partition` is set. Otherwise, it must be 0.
     pub partition: i32,

@@ -84,7 +84,8 @@ impl<'d> Kafka<'d> {
     }
 
     /// Does the same as [`send`](Self::send), and gives the record a timestamp in milliseconds since 1970, such as the time of its
-    /// measurement. A store keeps it. A negative one counts as none, so the record gets the time at which it is sent.
+    /// measurement. A store keeps it. One before 2020 counts as none, so the record gets the time at which it is sent. Unless it is
+    /// negative, the status then has [`Cause::ClockNotSet`], since it is probably an uptime or in seconds.
     ///
     /// Retention goes by timestamps, so a broker can delete a backdated record at once. A record whose timestamp the topic does not
     /// accept, by default one more than an hour ahead, is refused with [`Reason::Invalid`](crate::Reason::Invalid).
@@ -300,6 +301,9 @@ impl<'d> Kafka<'d> {
     ///
     /// Until then, records have no timestamp, unless they have [their own](Self::send_at), or their topic is configured with
     /// `message.timestamp.type=LogAppendTime`. For other topics, call this as soon as the device knows the time.
+    ///
+    /// A time before 2020 is that of a clock that was never set. The client ignores it, and has [`Cause::ClockNotSet`] in its status
+    /// until it gets a later one.
     ///
     /// Programs without an executor use [`Steps::set_time`](crate::Steps::set_time) instead.
     pub fn set_time(&self, unix_ms: i64) {

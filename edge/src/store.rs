@@ -160,6 +160,7 @@ pub trait Store {
 
 /// The reason why an entry or a value was not stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum StoreError<E> {
     /// There is no room. Senders wait until the cluster has some of the records.
     Full,

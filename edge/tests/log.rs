@@ -1,6 +1,6 @@
 //! The client's log messages.
 
-use kafka_edge::{Login, Memory, Options, Record};
+use kafka_edge::{Login, Memory, Options, Record, host::Client};
 use kafka_sim::{Cluster, Settings};
 use std::sync::Mutex;
 use std::time::Duration;
@@ -40,15 +40,25 @@ fn connects_retries_and_errors_are_logged_without_secrets() {
 
     (0..100).for_each(|_| _ = device.kafka.try_send("a/b", Record::new(b"20.5")));
 
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let silent = listener.local_addr().unwrap().to_string();
+    let options = Options::new(&silent).request_timeout(Duration::from_millis(100));
+    drop(Client::builder(options).start());
+    let kafka = Client::builder(options).start();
+    (0..7).for_each(|_| _ = kafka.send("readings", Record::new(b"20.5")).unwrap());
+    drop(kafka);
+
     let text = RECORDER.0.lock().unwrap().clone();
     for expected in [
         "INFO connecting to localhost:9092",
         "WARN connection, address localhost:9092",
         "SASL_AUTHENTICATION_FAILED",
         "INFO next attempt to connect in ",
+        "WARN closing: giving up 7 records",
     ] {
         assert!(text.contains(expected), "{expected:?} is not in:\n{text}");
     }
     assert_eq!(text.matches("a topic name is not").count(), 1);
+    assert_eq!(text.matches("giving up").count(), 1);
     assert!(!text.contains("secret"), "{text}");
 }

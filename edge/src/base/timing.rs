@@ -17,6 +17,9 @@ const FETCHES_PER_REFRESH: Time = 6;
 /// Brokers close an idle connection after 10 minutes, and Azure after 4.
 const MAX_IDLE: u32 = 230_000;
 
+/// The least time in which a witness has to accept a connection, and then to respond.
+const WITNESS_TIMEOUT: u32 = 3_000;
+
 /// The most that a slow link adds to the timeouts of a new connection. Each silent address takes this long.
 const MAX_SETUP_SLACK: u32 = 105_000;
 
@@ -83,6 +86,11 @@ impl Timing {
     pub(crate) fn request_timeout(&self, is_set_up: bool) -> Time {
         let slack = if is_set_up { self.request_slack } else { self.setup_slack };
         or(self.settings.request_timeout, REQUEST_TIMEOUT + slack).into()
+    }
+
+    /// Returns the limit on both of these timeouts for a broker that only confirms metadata. Other work waits for it meanwhile.
+    pub(crate) fn witness_timeout(&self) -> Time {
+        WITNESS_TIMEOUT.max(3 * self.setup).into()
     }
 
     /// Returns the time in which the transport has to take a request.

@@ -22,6 +22,7 @@ use kafka_codec::api::metadata::{
     MetadataResponsePartition, MetadataResponseTopic,
 };
 use kafka_codec::pinned::{self, Nullable, StrBytes};
+use kafka_codec::session::client_rules::ClusterKind;
 use kafka_codec::{ApiKey, ErrorCode, EventKind, compose};
 
 static METADATA: Api<metadata::MetadataRequest<'_>, 4, 7> = api();
@@ -48,6 +49,7 @@ pub(super) struct MetadataRequest {
     is_found: bool,
     sent_at: Time,
     cluster: Fingerprint,
+    kind: ClusterKind,
     /// `true` if the consumer should fetch from the connected broker wherever that is in sync.
     prefers_local_replica: bool,
     /// `true` if the consumer has had a response on the connection.
@@ -90,7 +92,7 @@ struct ListedTopic {
 
 impl MetadataRequest {
     /// Asks for the topics whose metadata is stale and needed, as far as they fit, or for the address of the next broker.
-    /// A new connection asks in any case, for the cluster id.
+    /// A new connection asks in any case, for the cluster id. So does one with a batch in doubt, if that id is only from the store.
     pub(super) fn poll(
         client: &mut Client<'_>,
         route: &Route,
@@ -102,7 +104,8 @@ impl MetadataRequest {
             client.cx.topics.may_ask(topic, route.broker()) && client.needs_topic(topic)
         };
         let first = client.cx.topics.next_refresh(now, |topic| may_ask(client, topic));
-        let is_verified = route.cluster.is_some();
+        let is_verified = route.cluster.is_some()
+            && (client.cx.cluster.kind().is_some() || !client.producer.recovers_at(route.node()));
         let wanted = schedule.unlocated(&client.cx).filter(|_| first.is_none() && is_verified);
         if first.is_none() && wanted.is_none() && is_verified {
             return None;
@@ -216,13 +219,17 @@ impl MetadataRequest {
                 }
             }
             EventKind::Str(MetadataResponse::cluster_id, chunk) => {
-                self.cluster = self.cluster.extend(chunk.bytes)
+                self.cluster = self.cluster.extend(chunk.bytes);
+                self.kind.read_cluster_id(chunk.bytes);
             }
             // This follows the cluster id, even if that is null.
             EventKind::I32(MetadataResponse::controller_id, _) => {
                 client.cx.brokers.end_list();
                 self.source = route.broker();
                 let is_refused = self.broker.is_none() && self.cluster.is_empty();
+                if !is_refused || client.cx.cluster.kind().is_none() {
+                    client.cx.cluster.set_kind(self.kind);
+                }
                 if is_refused && route.cluster.is_none() && !client.cx.cluster.id().is_empty() {
                     // This may be another cluster than the known one, so the connection closes.
                     route.cluster = Some(self.cluster);
@@ -410,12 +417,13 @@ impl MetadataRequest {
             _ => self.backoff.insert((failures, cx.retry_at(failures))).1,
         };
         cx.topics.end_refresh(topic, failures, refusal, next_at);
-        let informant = match has_outdated {
+        if has_outdated {
             // All brokers get their turn.
-            true => cx.brokers.after(self.source),
-            false => cx.brokers.other_than(self.source).filter(|_| needs_confirmation),
-        };
-        cx.topics.set_informant(topic, informant, has_outdated && self.source.is_some());
+            cx.topics.set_informant(topic, cx.brokers.after(self.source), self.source.is_some());
+        } else {
+            let witness = cx.brokers.witness(self.source).filter(|_| needs_confirmation);
+            cx.topics.set_witness(topic, witness);
+        }
         // A task that waits for room may get an error now.
         cx.wake(Interest::Room);
         // Other connections can serve the leaders, and the store can have records for them.

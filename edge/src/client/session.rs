@@ -46,6 +46,8 @@ pub(crate) struct Session {
     is_encrypted: bool,
     /// The time at which the last attempt to connect began.
     dialled_at: Time,
+    /// `true` from an attempt that only has to confirm metadata, until the broker has responded.
+    awaits_witness: bool,
     /// The number of consecutive connections that have failed.
     failures: u8,
     /// The number of the program's corrections when the connection last skipped a backoff.
@@ -84,6 +86,7 @@ impl Session {
             route: Route::new(id),
             is_encrypted: false,
             dialled_at: 0,
+            awaits_witness: false,
             failures: 0,
             corrections: client.corrections,
             backpressure: Backpressure::default(),
@@ -102,6 +105,16 @@ impl Session {
     /// Returns `true` once a broker has responded to a request after the handshake, until the connection closes.
     pub(crate) fn is_set_up(&self) -> bool {
         self.route.is_set_up()
+    }
+
+    /// Returns the time that a driver has for [`Action::Open`].
+    pub(crate) fn connect_timeout(&self, client: &Client<'_>) -> Time {
+        self.limit(client, client.cx.timing.connect_timeout())
+    }
+
+    /// Shortens a timeout while the connection waits for a witness.
+    fn limit(&self, client: &Client<'_>, timeout: Time) -> Time {
+        if self.awaits_witness { timeout.min(client.cx.timing.witness_timeout()) } else { timeout }
     }
 
     /// Returns the client's own reason to close the connection, if it has one.
@@ -179,6 +192,13 @@ impl Session {
             let retry_at = self.close(client, Some(Cause::InvalidAddress));
             return Action::Wait(until(client, retry_at));
         }
+        if let Some(node) = self.route.node()
+            && client.cx.topics.is_only_witness(node)
+            && !client.has_work_for(node, None)
+        {
+            self.awaits_witness = true;
+            client.cx.brokers.note_witness(node);
+        }
         emit!(info, "connecting to {}:{}", self.address().host(), self.address().port());
         Action::Open
     }
@@ -243,7 +263,8 @@ impl Session {
             self.connection.resume(client.cx.now());
         }
         let Some(since) = self.backpressure.stalled_since() else {
-            let timeout = client.cx.timing.request_timeout(self.route.is_set_up());
+            let timeout =
+                self.limit(client, client.cx.timing.request_timeout(self.route.is_set_up()));
             return Action::Read(until(client, self.connection.waits_since() + timeout));
         };
         let close_at = self.give_way_at(client, since);
@@ -324,6 +345,7 @@ impl Session {
             );
             client.cx.timing.observe_setup(setup, self.connection.round_trip());
             self.route.begin_turn(&mut client.cx);
+            self.awaits_witness = false;
         }
         if request.is_progress() {
             self.failures = 0;

@@ -30,6 +30,8 @@ pub(crate) struct Brokers<'d> {
     next_known: u16,
     /// The entry of the bootstrap list that is tried next. It moves on after a failure.
     next_bootstrap: u16,
+    /// The broker that a connection was last opened for as a witness.
+    last_witness: Option<NodeId>,
     /// The number of consecutive connections that have not reached the cluster. It wraps around.
     misses: u8,
     /// The end of the backoff after the last connection that has failed.
@@ -61,6 +63,7 @@ impl<'d> Brokers<'d> {
             short_turns: 0,
             next_known: 0,
             next_bootstrap: 0,
+            last_witness: None,
             misses: 0,
             retry_at: 0,
         }
@@ -195,6 +198,18 @@ impl<'d> Brokers<'d> {
         others.find(|other| Some(*other) != node && self.is_served(*other)).or(self.after(node))
     }
 
+    /// Returns the broker that is to confirm the metadata of `source`. Unless another one has a connection, they take turns.
+    pub(crate) fn witness(&self, source: Option<NodeId>) -> Option<NodeId> {
+        let served = self.other_than(source).filter(|other| self.is_served(*other));
+        let next = self.after(self.last_witness).filter(|next| Some(*next) != source);
+        served.or(next).or(self.after(source))
+    }
+
+    /// Notes that a connection is opened only to ask `node` as a witness.
+    pub(crate) fn note_witness(&mut self, node: NodeId) {
+        self.last_witness = Some(node);
+    }
+
     /// Gives the next turn to a broker.
     pub(crate) fn give_turn(&mut self, node: NodeId) {
         self.next_turn = node.get();
@@ -228,12 +243,6 @@ impl<'d> Brokers<'d> {
             Endpoint::Bootstrap(index) => self.next_bootstrap = index + 1,
             Endpoint::Broker(_) => self.next_known = self.next_known.wrapping_add(1),
         }
-    }
-
-    /// Returns `true` if there have been as many consecutive misses as there are addresses.
-    #[cfg(feature = "std")]
-    pub(crate) fn has_missed_all(&self, strings: &Strings<'_>) -> bool {
-        usize::from(self.misses) >= self.known.entries().count() + self.bootstrap(strings).count()
     }
 
     /// Returns the time before which no connection opens. While none is open, they share one backoff.

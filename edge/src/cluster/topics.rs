@@ -65,6 +65,8 @@ pub(crate) struct Topic {
     refusal: Option<Refusal>,
     /// The broker that has to be asked for the next refresh, since another one is in doubt.
     informant: Option<NodeId>,
+    /// `true` if that broker is only a *witness*: nothing speaks against the last response, which it is asked to confirm.
+    is_witness: bool,
     /// The number of brokers in a row that have named a lower leader epoch than the client knows.
     outdated_brokers: u8,
     /// `true` if the metadata is from the store, and no broker has confirmed it since.
@@ -365,7 +367,13 @@ impl<'d> Topics<'d> {
     /// Marks the metadata of all topics as stale, and has it refreshed at `informant`, if there is one.
     pub(crate) fn invalidate_all(&mut self, informant: Option<NodeId>) {
         for topic in self.values_mut() {
-            *topic = Topic { is_stale: true, informant, outdated_brokers: 0, ..*topic };
+            *topic = Topic {
+                is_stale: true,
+                informant,
+                is_witness: false,
+                outdated_brokers: 0,
+                ..*topic
+            };
         }
     }
 
@@ -379,7 +387,7 @@ impl<'d> Topics<'d> {
         self.informant(id).is_none_or(|informant| node == Some(informant))
     }
 
-    /// Has a refresh repeated at `informant`, if there is one. `is_outdated` is `true` if a broker has named a lower leader epoch.
+    /// Has a refresh repeated at `informant`, if there is one. `is_outdated` is `true` if a known broker has named a lower leader epoch.
     pub(crate) fn set_informant(
         &mut self,
         id: TopicId,
@@ -389,15 +397,31 @@ impl<'d> Topics<'d> {
         if let Some(topic) = self.get_mut(id) {
             topic.is_stale |= informant.is_some();
             topic.informant = informant;
+            topic.is_witness = false;
             topic.outdated_brokers =
                 if is_outdated { topic.outdated_brokers.saturating_add(1) } else { 0 };
         }
     }
 
-    /// Asks `next` instead of a broker that cannot be reached, and that may be the only one to know better.
+    /// Has a refresh confirmed by `witness`, if there is one.
+    pub(crate) fn set_witness(&mut self, id: TopicId, witness: Option<NodeId>) {
+        self.set_informant(id, witness, false);
+        if let Some(topic) = self.get_mut(id) {
+            topic.is_witness = true;
+        }
+    }
+
+    /// Returns `true` if a broker has to be asked for metadata, but only as a witness.
+    pub(crate) fn is_only_witness(&self, node: NodeId) -> bool {
+        let asking = self.iter().filter(|(_, topic)| topic.informant == Some(node));
+        asking.map(|(_, topic)| topic.is_witness).min() == Some(true)
+    }
+
+    /// Asks `next` instead of a broker that cannot be reached, and that may be the only one to know better. A witness is not replaced,
+    /// since a firewall may hide all other brokers.
     pub(crate) fn replace_informant(&mut self, node: NodeId, next: Option<NodeId>) {
         for topic in self.values_mut().filter(|topic| topic.informant == Some(node)) {
-            topic.informant = next;
+            topic.informant = next.filter(|_| !topic.is_witness);
             topic.outdated_brokers = 0;
         }
     }

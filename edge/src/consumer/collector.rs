@@ -1,19 +1,21 @@
 //! Owns the fetch buffer.
 //!
 //! [`batches`] decides which of the arriving batches enter it, and [`records`] and [`long`] hand their records out. [`sharing`] and
-//! [`pace`] have the rules for its room.
+//! [`pace`] have the rules for its room. [`skipped`] keeps damage from hiding a record behind one that the program has skipped.
 
 mod batches;
 mod long;
 mod pace;
 mod records;
 mod sharing;
+mod skipped;
 
 use crate::base::ids::ConnectionId;
 use crate::base::managed::ManagedSlice;
 use crate::base::time::Time;
 use crate::consumer::assignment::Assignment;
 use crate::consumer::buffer::FetchBuffer;
+use crate::consumer::collector::skipped::Skipped;
 use crate::consumer::decompressor::Decompressor;
 use crate::consumer::partition::{AssignmentId, Kind};
 use crate::consumer::request::ConsumerRequest;
@@ -45,8 +47,7 @@ pub(super) struct Collector<'d> {
     halvings: u8,
     /// The partition whose batch the buffer has marks for, and the time until which they wait for its next pass.
     marked: Option<(AssignmentId, Time)>,
-    /// `true` if a position has passed a record of the streamed batch whose bytes may be damaged.
-    has_passed_unverified: bool,
+    skipped: Skipped,
 }
 
 impl<'d> Collector<'d> {
@@ -63,7 +64,7 @@ impl<'d> Collector<'d> {
             is_quick: false,
             halvings: 0,
             marked: None,
-            has_passed_unverified: false,
+            skipped: Skipped::default(),
         }
     }
 

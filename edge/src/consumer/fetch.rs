@@ -12,6 +12,7 @@ use kafka_codec::api::fetch::{
     FetchableTopicResponse, PartitionData,
 };
 use kafka_codec::pinned::StrBytes;
+use kafka_codec::session::client_rules::is_one_short;
 use kafka_codec::{ErrorCode, EventKind, compose, pinned};
 
 /// The longest wait of a request that leaves out a topic, which the program may poll at any time.
@@ -167,9 +168,15 @@ impl Consumer<'_> {
                 }
             }
             // The last stable offset follows, unless the broker has none.
-            EventKind::I64(PartitionData::high_watermark, end)
-            | EventKind::I64(PartitionData::last_stable_offset, end @ 0..) => {
+            EventKind::I64(PartitionData::high_watermark, end) => {
                 self.assignment.handle_end(cx, request, end)
+            }
+            EventKind::I64(PartitionData::last_stable_offset, end @ 0..) => {
+                if let Some(partition) = request.current(&mut self.assignment.partitions)
+                    && !partition.end().is_some_and(|high| is_one_short(end, high))
+                {
+                    partition.set_end(end);
+                }
             }
             EventKind::I64(AbortedTransaction::producer_id, id) => request.aborted_producer = id,
             EventKind::I64(AbortedTransaction::first_offset, offset) => {

@@ -6,6 +6,7 @@ use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, Headers, Record};
 /// The result of a [`Consumer`](crate::Consumer)'s poll: a record, a gap between records, a change of its partitions, or a problem.
 #[doc(alias("ConsumerRebalanceListener", "rebalance_cb"))]
 #[derive(Clone, Copy, Debug)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum Event<'b> {
     /// A record.
@@ -70,6 +71,7 @@ pub enum Event<'b> {
 /// A record that a consumer has read.
 #[doc(alias("ConsumerRecord", "Message"))]
 #[derive(Clone, Copy, Debug)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Received<'b> {
     /// The partition.
     pub partition: i32,

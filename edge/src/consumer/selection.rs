@@ -17,6 +17,7 @@ use crate::status::cause::SelectionFault;
 /// let replay = Selection::new().partitions(&[0, 3]).start_time(1_790_000_000_000);
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[must_use]
 pub struct Selection<'s> {
     pub(super) partitions: Partitions<'s>,
@@ -24,6 +25,7 @@ pub struct Selection<'s> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub(super) enum Partitions<'s> {
     All,
     Listed(&'s [i32]),

@@ -11,6 +11,7 @@ use crate::store::worker::catch_up;
 use core::ops::Range;
 use embassy_futures::block_on;
 use embedded_io_async::ErrorKind;
+use kafka_codec::session::client_rules::is_plausible_time;
 
 /// The number of steps after which [`Poller::poll`] returns, although there is more to do.
 const MAX_STEPS: usize = 16;
@@ -132,9 +133,11 @@ impl<'d> Poller<'d> {
         self.kafka.with(|client| client.is_started())
     }
 
-    /// Tells the client the time in milliseconds since 1970, at a reading of [`Transport::now`].
-    pub fn set_time(&mut self, counter: u64, unix_ms: i64) {
+    /// Tells the client the time in milliseconds since 1970, at a reading of [`Transport::now`]. Returns `false` if it
+    /// [counts as none](Cause::ClockNotSet).
+    pub fn set_time(&mut self, counter: u64, unix_ms: i64) -> bool {
         self.kafka.with(|client| client.set_unix_time(counter, unix_ms));
+        is_plausible_time(unix_ms)
     }
 
     /// Lets the next attempt to connect begin at once.
@@ -227,7 +230,8 @@ impl<'d> Poller<'d> {
         let timing = client.timing();
         match (action, &mut self.socket) {
             (Action::Open, _) => {
-                self.socket = Socket::Opening { deadline: now + timing.connect_timeout() };
+                self.socket =
+                    Socket::Opening { deadline: now + self.session.connect_timeout(client) };
             }
             (Action::Write(len), Socket::Open { unread }) if Range::is_empty(unread) => {
                 let deadline = now + timing.write_timeout();

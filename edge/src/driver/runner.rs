@@ -2,7 +2,6 @@
 
 use crate::base::ids::ConnectionId;
 use crate::base::time::Time;
-use crate::base::timing::Timing;
 use crate::base::wakers::{Interest, with_cloned_waker};
 use crate::client::Client;
 use crate::client::session::{Action, Session};
@@ -240,8 +239,8 @@ async fn until(kafka: Kafka<'_>, condition: fn(&Client<'_>) -> bool) {
     kafka.wait_for(Interest::Network, |client| condition(client).then_some(())).await;
 }
 
-fn timeout(kafka: Kafka<'_>, which: fn(&Timing) -> Time) -> Duration {
-    Duration::from_millis(kafka.with(|client| which(client.timing())))
+fn timeout(kafka: Kafka<'_>, which: impl FnOnce(&Client<'_>) -> Time) -> Duration {
+    Duration::from_millis(kafka.with(|client| which(client)))
 }
 
 fn now() -> u64 {
@@ -278,15 +277,15 @@ async fn serve<C: Connect>(kafka: Kafka<'_>, index: u8, network: &mut C, buffer:
                 }
                 let address = session.address().clone();
                 let connecting = network.connect(address.host(), address.port());
-                let result =
-                    match with_timeout(timeout(kafka, Timing::connect_timeout), connecting).await {
-                        Ok(Ok(connection)) => {
-                            kafka.with(|client| session.handle_open(client, now()));
-                            Ok(exchange::<C>(kafka, session, connection, buffer).await.err())
-                        }
-                        Ok(Err(error)) => Err(error),
-                        Err(_) => Ok(Some(Cause::TimedOut)),
-                    };
+                let limit = timeout(kafka, |client| session.connect_timeout(client));
+                let result = match with_timeout(limit, connecting).await {
+                    Ok(Ok(connection)) => {
+                        kafka.with(|client| session.handle_open(client, now()));
+                        Ok(exchange::<C>(kafka, session, connection, buffer).await.err())
+                    }
+                    Ok(Err(error)) => Err(error),
+                    Err(_) => Ok(Some(Cause::TimedOut)),
+                };
                 let failure = result.unwrap_or_else(|error| Some(network.diagnose(&error)));
                 if failure.is_some() && !session.is_set_up() {
                     network.prefer_next_address();
@@ -317,7 +316,7 @@ async fn exchange<'c, C: Connect + 'c>(
             Action::Write(len) => {
                 let request = buffer.get(..len).unwrap_or_default();
                 let written = with_timeout(
-                    timeout(kafka, Timing::write_timeout),
+                    timeout(kafka, |client| client.timing().write_timeout()),
                     write::<C>(&mut connection, request),
                 )
                 .await;

@@ -89,6 +89,7 @@ enum State {
 
 /// The next things for a program to do, from [`Steps::poll`].
 #[derive(Clone, Copy, Debug, PartialEq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Step<'s> {
     /// The number of bytes that the client has read from the start of `received`. Pass the remaining bytes to the next
     /// `poll` again, unless the connection has closed. Bytes remain when fetched records are waiting for the program to read
@@ -108,6 +109,7 @@ pub struct Step<'s> {
 
 /// A change of the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Line<'s> {
     /// Nothing.
     Keep,
@@ -153,7 +155,7 @@ impl<'d> Steps<'d> {
     }
 
     /// Sets the time of day to `unix_ms`, in milliseconds since 1970. `now` is the current reading of the clock that you
-    /// pass to [`poll`](Self::poll).
+    /// pass to [`poll`](Self::poll). A time before 2020 [counts as none](crate::Cause::ClockNotSet).
     ///
     /// [`Kafka::set_time`] is for programs that use [`Runner::run`](crate::Runner::run), since its time is that of
     /// embassy's driver.
@@ -217,7 +219,7 @@ impl<'d> Steps<'d> {
         let action = result.unwrap_or(Action::Close);
         let pause = match action {
             Action::Open => {
-                let timeout = self.kafka.with(|client| client.timing().connect_timeout());
+                let timeout = self.kafka.with(|client| self.session.connect_timeout(client));
                 self.line = State::Opening(self.client_time(time) + timeout);
                 timeout as u32
             }

@@ -120,3 +120,10 @@ impl fmt::Debug for Compression {
         f.write_str(self.name)
     }
 }
+
+#[cfg(feature = "defmt")]
+impl defmt::Format for Compression {
+    fn format(&self, f: defmt::Formatter<'_>) {
+        defmt::write!(f, "{=str}", self.name);
+    }
+}

@@ -14,11 +14,9 @@ pub(crate) struct Draft<'r> {
 }
 
 impl<'r> Draft<'r> {
-    /// Returns the draft of a record. A negative `timestamp` stands for none.
     pub(crate) fn new(record: &Record<'r>, timestamp: Option<i64>) -> Self {
         let Record { key, value, headers, partition } = *record;
         let record = record::Record { key, value, headers: headers.into(), ..Default::default() };
-        let timestamp = timestamp.filter(|time| *time >= 0);
         let len = prefix_len(timestamp) + record.packed_len();
         Self { record, timestamp, target: Target::of(partition, key), len }
     }

@@ -14,6 +14,7 @@ pub(crate) const TIMESTAMP_LEN: usize = size_of::<i64>();
 /// measurement, use [`Kafka::send_at`](crate::Kafka::send_at).
 #[doc(alias("ProducerRecord", "Message"))]
 #[derive(Clone, Copy, Debug, Default)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Record<'a> {
     /// The key. Records with the same key go to the same partition, in order. It is the partition that Java's producer
     /// chooses.

@@ -45,10 +45,11 @@ impl Stamper {
         is_appended
     }
 
-    /// Returns the age of the batch's newest timestamp in minutes, rounded up. Without a clock, own timestamps can have any age.
+    /// Returns the age of the batch's newest timestamp in minutes, rounded up. Without a clock, it is the highest: own timestamps
+    /// can have any age, and a batch without one counts as old for brokers, also once the clock is set.
     pub(super) fn age(&self) -> u8 {
         match (self.newest, self.now) {
-            (Some(_), None) => u8::MAX,
+            (_, None) => u8::MAX,
             (Some(newest), Some(now)) if !self.uses_clock => {
                 let age = now.saturating_sub(newest).clamp(0, PRODUCER_MEMORY as i64) as u32;
                 age.div_ceil(MINUTE as u32) as u8

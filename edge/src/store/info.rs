@@ -2,6 +2,7 @@
 
 /// The description of a store, from [`Store::open_store`](crate::Store::open_store).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub struct StoreInfo {
     /// The highest key for [`Store::save_deferred`](crate::Store::save_deferred) and [`Store::load_value`](crate::Store::load_value).

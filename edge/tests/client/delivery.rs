@@ -18,6 +18,7 @@ mod lost;
 mod migration;
 mod mixed;
 mod newer;
+mod redpanda;
 mod replaced;
 mod services;
 mod stopping;

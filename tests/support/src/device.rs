@@ -25,6 +25,8 @@ pub struct Device<'d> {
     pub uptime: Duration,
     /// The most bytes that a step reads or writes.
     pub chunk: usize,
+    /// The ports to which a firewall drops all packets.
+    pub blocked_ports: Vec<u16>,
     cluster: Cluster,
     /// `false` if attempts to connect fail.
     is_online: bool,
@@ -62,6 +64,7 @@ impl<'d> Device<'d> {
             traffic,
             uptime: UPTIME,
             chunk: 300,
+            blocked_ports: Vec::new(),
             cluster,
             is_online: true,
             start,
@@ -82,7 +85,8 @@ impl<'d> Device<'d> {
         }
     }
 
-    fn now(&self) -> Duration {
+    /// Returns the reading of the clock that the client gets.
+    pub fn now(&self) -> Duration {
         self.cluster.now() - self.start + self.uptime
     }
 
@@ -99,6 +103,10 @@ impl<'d> Device<'d> {
                 self.opened += 1;
                 self.traffic.request.clear();
                 self.traffic.note(now - self.uptime, &format!("opens {host}:{port}"));
+                if self.blocked_ports.contains(&port) {
+                    self.stream = None;
+                    return;
+                }
                 // The cluster has a second name, which its brokers do not use themselves.
                 let host = if host.contains(':') { &format!("[{host}]") } else { host };
                 let address = format!("{host}:{port}").replace("kafka.local", "localhost");

@@ -112,6 +112,7 @@ impl Session {
         client.producer.handle_disconnect(&mut client.cx, self.route.node());
         let retry_at = failure.map_or(0, |cause| self.handle_failure(client, scope, cause, idle));
         (self.socket, self.backpressure) = (Socket::Closed { retry_at }, Default::default());
+        self.awaits_witness = false;
         client.cx.brokers.set_retry_at(retry_at);
         self.route.handle_disconnect(&mut client.cx);
         retry_at
@@ -140,6 +141,12 @@ impl Session {
         cause: Cause,
         idle: Time,
     ) -> Time {
+        // No work depends on a witness, and its short timeout says nothing about the link.
+        if self.awaits_witness {
+            emit!(info, "{}", client.cx.describe(scope, cause));
+            client.forget_broker(self.route.broker());
+            return 0;
+        }
         let is_set_up = self.route.is_set_up();
         let has_expired = is_set_up && idle >= MIN_NAT_TIMEOUT;
         match cause {

@@ -124,7 +124,7 @@ impl Collector<'_> {
                 }
             }
             if self.buffer.arrival() == Arrival::Streaming {
-                self.has_passed_unverified = false;
+                self.skipped.settle();
                 assignment.subscriptions.get_mut(origin.topic)?.add_batch(0, cx.now());
             }
         }
@@ -156,6 +156,7 @@ impl Collector<'_> {
             return match arrival {
                 Arrival::Kept => self.publish_batch(assignment, cx, request, header),
                 _ => {
+                    self.skipped.forget_repeated();
                     partition.handle_fetched(end_offset(header));
                     Some(())
                 }
@@ -164,8 +165,8 @@ impl Collector<'_> {
         let origin = request.origin()?;
         if arrival == Arrival::Streaming {
             self.drop_records(assignment, cx, origin.topic);
-            if self.has_passed_unverified {
-                assignment.partitions.get_mut(origin.partition)?.repeat_batch();
+            if let Some(offset) = self.skipped.repeat(origin.partition) {
+                assignment.partitions.get_mut(origin.partition)?.repeat_from(offset);
                 cx.wake(Interest::Store);
             }
         }

@@ -118,7 +118,10 @@ impl Collector<'_> {
         if !long.needs_refetch {
             let (batch, _) = self.buffer.batch_at(cursor(assignment, topic)?)?;
             let len = (long.size - long.passed.len) as usize;
-            self.has_passed_unverified |= !self.buffer.is_intact(&batch, len);
+            let position = assignment.partitions.get(long.partition).and_then(|own| own.position());
+            if let Some(position) = position.filter(|_| !self.buffer.is_intact(&batch, len)) {
+                self.skipped.add(position, long.offset);
+            }
             self.pass(assignment, cx, batch, len, 1);
         }
         assignment.partitions.get_mut(long.partition)?.pass_record(long.offset);

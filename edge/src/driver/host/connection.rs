@@ -124,7 +124,7 @@ impl Connection {
 
     fn open(&mut self) -> io::Result<Socket> {
         let timeout =
-            Duration::from_millis(self.shared.with(|client| client.timing().connect_timeout()));
+            Duration::from_millis(self.shared.with(|client| self.session.connect_timeout(client)));
         let socket = self.dialer.connect(self.session.address(), timeout)?;
         self.shared.with(|client| self.session.handle_open(client, self.shared.now()));
         Ok(socket)

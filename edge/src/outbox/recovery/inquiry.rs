@@ -33,9 +33,6 @@ const LONG_LISTING: u16 = 25;
 /// The time between two checks of the high watermark.
 const REPLICATION_POLL: Time = 50;
 
-/// Each Kafka with DescribeProducers has this version of ListOffsets. Redpanda has not, and ignores the replica id.
-const KAFKA_2_8_LIST_OFFSETS: u8 = 6;
-
 /// Bounds on the size of a request's body without topics, of a topic without its name, and of a partition.
 const BODY_OVERHEAD: usize = 9;
 const TOPIC_OVERHEAD: usize = 6;
@@ -95,7 +92,8 @@ impl Inquiry {
         is_wanted: &dyn Fn(StoredPartition<'_>) -> bool,
         out: &RequestWriter<'_>,
     ) {
-        let sees_unreplicated = out.supports(ApiKey::LIST_OFFSETS, KAFKA_2_8_LIST_OFFSETS);
+        let has_produce = |version| out.supports(ApiKey::PRODUCE, version);
+        let sees_unreplicated = cx.cluster.kind().unwrap_or_default().tells_log_end(has_produce);
         *self = Self { next: Some(Question::Leadership), size: BODY_OVERHEAD, sees_unreplicated };
         let mut last_topic = None;
         for id in subjects.sender().partitions().ids_from(first) {

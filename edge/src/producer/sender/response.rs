@@ -15,6 +15,7 @@ use crate::status::report::RefusalCause;
 use kafka_codec::api::produce::{
     BatchIndexAndErrorMessage, PartitionProduceResponse, TopicProduceResponse,
 };
+use kafka_codec::session::client_rules::is_plausible_time;
 use kafka_codec::{ErrorCode, EventKind};
 
 /// A Produce request in flight. The partitions know which of their batches it has.
@@ -201,7 +202,7 @@ impl ProduceRequest {
         }
         let has_own_timestamp = || partition.has_in_flight(&sender.buffer, Property::OwnTimestamp);
         // For a retry, a broker returns the batch's own timestamp, which may be any time.
-        if answer.log_append_time > 0 && !has_own_timestamp() {
+        if is_plausible_time(answer.log_append_time) && !has_own_timestamp() {
             cx.clock.observe_unix_time(answer.log_append_time);
         }
         let refusal = match answer.error {

@@ -5,6 +5,7 @@ use embedded_storage_async::nor_flash::ErrorType;
 
 /// The reason why a call to a [`FlashStore`](crate::FlashStore) failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum FlashError<E> {
     /// The driver reports an error.
     Driver(E),

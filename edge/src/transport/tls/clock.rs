@@ -3,6 +3,7 @@
 use crate::status::cause::TlsFault;
 use core::time::Duration;
 use embassy_time::Instant;
+use kafka_codec::session::client_rules::is_plausible_time;
 use rustls_pki_types::UnixTime;
 
 /// A connector's knowledge of the time.
@@ -16,8 +17,9 @@ pub(super) enum Clock {
 }
 
 impl Clock {
+    /// Sets the time, unless it is that of a clock that was never set.
     pub(super) fn set(&mut self, unix_ms: i64) {
-        if !matches!(self, Self::Ignored) {
+        if is_plausible_time(unix_ms) && !matches!(self, Self::Ignored) {
             *self = Self::Origin(unix_ms.saturating_sub_unsigned(Instant::now().as_millis()));
         }
     }

@@ -1,11 +1,13 @@
 //! Records with the time of their measurement.
 
 use super::{Flash, OPTIONS, Rig, SECOND, cluster, log, reading};
-use kafka_edge::{ApiKey, Outcome, Promise, Ram, Reason, Record, SendError, Store};
+use kafka_edge::{ApiKey, Cause, Outcome, Promise, Ram, Reason, Record, SendError, Store};
 use kafka_sim::{Cluster, Effect, Link};
 
 const HOUR: i64 = 3_600_000;
 const DAY: i64 = 24 * HOUR;
+const START_OF_2000: i64 = 946_684_800_000;
+const START_OF_2020: i64 = 1_577_836_800_000;
 
 fn flash() -> Flash<4, 1024> {
     Flash::blank(16)
@@ -27,8 +29,72 @@ fn a_batch_mixes_own_timestamps_and_the_current_time() {
     [past, -7, 0].iter().for_each(|time| _ = rig.send_at("readings", "20.5", *time));
     rig.flush();
     let [first, second, third] = timestamps(&cluster)[..] else { panic!("not three records") };
-    assert_eq!((first, third, cluster.requests(ApiKey::PRODUCE)), (past, 0, 1));
+    assert_eq!((first, cluster.requests(ApiKey::PRODUCE)), (past, 1));
     assert_recent(&cluster, second);
+    assert_recent(&cluster, third);
+}
+
+fn causes<S: Store>(rig: &Rig<S>) -> Vec<Cause> {
+    rig.kafka.problems().map(|problem| problem.cause()).collect()
+}
+
+#[test]
+fn a_clock_that_was_never_set_counts_as_none_until_it_is_set() {
+    fn run(store: impl Store, unset: i64) {
+        let cluster = cluster(1, 1);
+        let mut rig = Rig::without_clock(&cluster, store, OPTIONS);
+        rig.device.steps.set_time(rig.device.uptime, unset);
+        rig.send("readings", "before");
+        rig.flush();
+        assert_eq!((timestamps(&cluster), causes(&rig)), (vec![-1], vec![Cause::ClockNotSet]));
+
+        rig.device.steps.set_time(rig.device.now(), cluster.timestamp());
+        rig.send("readings", "after");
+        rig.flush();
+        assert_recent(&cluster, timestamps(&cluster)[1]);
+        assert_eq!(causes(&rig), []);
+    }
+    for unset in [0, 42_000, START_OF_2000 + HOUR, START_OF_2020 - 1] {
+        run(Ram, unset);
+        run(flash().boot(), unset);
+    }
+}
+
+#[test]
+fn an_uptime_or_a_time_in_seconds_counts_as_none() {
+    let seconds = cluster(1, 1).timestamp() / 1_000;
+    for (time, expected) in [
+        (-1, None),
+        (0, Some(Cause::ClockNotSet)),
+        (42_000, Some(Cause::ClockNotSet)),
+        (seconds, Some(Cause::ClockNotSet)),
+        (START_OF_2020 - 1, Some(Cause::ClockNotSet)),
+    ] {
+        let cluster = cluster(1, 1);
+        let mut rig = Rig::start(&cluster, flash().boot(), OPTIONS);
+        rig.send_at("readings", "20.5", time);
+        rig.flush();
+        assert_recent(&cluster, timestamps(&cluster)[0]);
+        assert_eq!(causes(&rig), Vec::from_iter(expected), "{time}");
+    }
+}
+
+#[test]
+fn a_batch_in_doubt_is_not_young_by_a_clock_that_was_never_set() {
+    let (cluster, flash) = (cluster(1, 1), flash());
+    let boot = || {
+        let options = OPTIONS.producer_id_expiration(86_400 * SECOND, 86_400 * SECOND);
+        let mut rig = Rig::without_clock(&cluster, flash.boot(), options.device_id(b"boiler-7"));
+        rig.device.steps.set_time(rig.device.uptime, 60_000);
+        rig
+    };
+    let mut rig = boot();
+    rig.send("readings", "20.5");
+    rig.interrupt_batch(Effect::CutResponse(0));
+    // Each start has the same time, while the broker forgets the producer.
+    cluster.advance(3_600 * SECOND);
+    boot().flush();
+    assert_eq!(log(&cluster, "readings"), ["20.5"]);
 }
 
 #[test]
@@ -53,15 +119,14 @@ fn a_record_keeps_its_timestamp_if_its_partition_yields_its_slot() {
     let mut rig = Rig::start(&cluster, Ram, OPTIONS);
     for index in 1..=8 {
         let record = Record { partition: Some(index), ..Record::new(b"20.5") };
-        rig.kafka.try_send_at("readings", record, index.into()).unwrap();
+        rig.kafka.try_send_at("readings", record, START_OF_2020 + i64::from(index)).unwrap();
     }
     let alarm = rig.send("alarms", "fire");
     rig.until(|rig| rig.kafka.try_outcome(alarm).is_some());
     cluster.add_partitions("readings", 9);
     rig.flush();
-    assert!(
-        (1..=8).all(|index| cluster.records("readings", index, 0)[0].timestamp == i64::from(index))
-    );
+    assert!((1..=8).all(|index| cluster.records("readings", index, 0)[0].timestamp
+        == START_OF_2020 + i64::from(index)));
 }
 
 fn send_largest(store: impl Store) {
@@ -69,13 +134,16 @@ fn send_largest(store: impl Store) {
     let mut rig = Rig::start(&cluster, store, OPTIONS);
     rig.send("readings", "first");
     rig.flush();
-    let error = rig.kafka.try_send_at("readings", Record::new(&[0; 4096]), 0);
+    let error = rig.kafka.try_send_at("readings", Record::new(&[0; 4096]), START_OF_2020);
     let Err(SendError::TooLarge { limit }) = error else { panic!("{error:?}") };
     // The lengths of the key and the value, and the number of headers.
     let largest = "x".repeat(limit - 4);
     let too_large = format!("{largest}x");
-    assert_eq!(rig.kafka.try_send_at("readings", Record::new(too_large.as_bytes()), 0), error);
-    [0, -1, 1, cluster.timestamp()]
+    assert_eq!(
+        rig.kafka.try_send_at("readings", Record::new(too_large.as_bytes()), START_OF_2020),
+        error
+    );
+    [START_OF_2020, -1, 1, cluster.timestamp()]
         .iter()
         .for_each(|time| _ = rig.send_at("readings", &largest, *time));
     rig.flush();

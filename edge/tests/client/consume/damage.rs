@@ -61,3 +61,39 @@ fn a_batch_of_16_kb_is_downloaded_twice_and_a_long_value_once() {
         assert!(bytes <= 16_384 * percent / 100, "{count} records take {bytes} bytes");
     }
 }
+
+#[test]
+fn damage_after_a_skipped_record_repeats_nothing() {
+    let mut damaged = 0;
+    for seed in 0..300 {
+        let mut random = fastrand::Rng::with_seed(seed);
+        // The second long record often follows the first.
+        let first = random.usize(..220);
+        let long = [first, first + [1, random.usize(..100)][random.usize(..2)]];
+        let (cluster, _) =
+            with_batch((0..221).map(|at| if long.contains(&at) { 3_000 } else { 20 }));
+        cluster
+            .plan([Fault { skip: random.u32(..4), ..Fault::at(ApiKey::FETCH, Effect::Corrupt) }]);
+        let mut device = device::<4096>(&cluster, Options::new("localhost:9092"));
+        let mut consumer = device.kafka.subscribe("commands", Start::Oldest).unwrap();
+        let mut events = Vec::new();
+        while cluster.now() < Duration::from_secs(30) {
+            match consumer.try_item_in(&mut [0; 256]) {
+                Some(Item::Record(record)) => events.push((record.offset as usize, false)),
+                Some(Item::Long { begin, .. }) => {
+                    events.push((begin.offset as usize, true));
+                    consumer.skip_rest();
+                }
+                Some(other) => panic!("seed {seed}: {other:?}"),
+                None => device.step(PAUSE),
+            }
+        }
+        assert_eq!(
+            events,
+            Vec::from_iter((0..221).map(|at| (at, long.contains(&at)))),
+            "seed {seed}"
+        );
+        damaged += u32::from(cluster.faults()[0].count == 0);
+    }
+    assert!(damaged > 200, "{damaged}");
+}

@@ -1,4 +1,4 @@
-//! Leaders that do not know that they were replaced.
+//! Leaders that do not know that they were replaced, and clusters that were restored from a backup.
 
 use super::*;
 use kafka_edge::Record;
@@ -128,5 +128,108 @@ fn a_consumer_of_new_records_gets_the_first_ones_of_a_topic_that_it_has_waited_f
         cluster.create_topic(TOPIC, 1);
         append(&cluster, 0, "a");
         assert_eq!(rig.read_for(&mut commands, 2 * MINUTE), ["a"]);
+    }
+}
+
+/// Restores a backup from before an election and the command `lost`, and appends `new` commands.
+fn restore_after(cluster: &Cluster, read: impl FnOnce(), new: &str) {
+    append(cluster, 0, "old");
+    cluster.advance(SECOND);
+    let backup = cluster.back_up();
+    cluster.elect_unclean(TOPIC, 0, 1);
+    append(cluster, 0, "lost");
+    read();
+    cluster.restore(&backup);
+    append(cluster, 0, new);
+}
+
+#[test]
+fn a_restored_cluster_is_reported_and_read_again() {
+    for (brokers, restarts) in [1, 3].into_iter().flat_map(|count| [(count, false), (count, true)])
+    {
+        let (cluster, disk) = (cluster(brokers, 1), &mut Disk::default());
+        let mut rig = Rig::boot::<1>(&cluster, OPTIONS, Some(&mut *disk));
+        let mut commands = rig.subscribe(Selection::new());
+        restore_after(&cluster, || assert_eq!(rig.catch_up(&mut commands), ["old", "lost"]), "a b");
+        if restarts {
+            rig = Rig::boot::<1>(&cluster, OPTIONS, Some(&mut *disk));
+            commands = rig.subscribe(Selection::new());
+        }
+        assert_eq!(rig.read_for(&mut commands, MINUTE), [MISSED, "old", "a", "b"]);
+        assert_eq!(rig.causes(), [Cause::LogTruncated]);
+        assert_eq!(rig.catch_up(&mut commands), NOTHING);
+
+        let mut rig = Rig::boot::<1>(&cluster, OPTIONS, Some(disk));
+        let mut commands = rig.subscribe(Selection::new());
+        assert_eq!(rig.catch_up(&mut commands), NOTHING);
+    }
+}
+
+#[test]
+fn a_member_of_a_group_notices_a_restored_cluster() {
+    for brokers in [1, 3] {
+        let cluster = cluster(brokers, 1);
+        let start = || Rig::without_store::<1>(&cluster, OPTIONS.group_id("devices"));
+        let read = || {
+            let mut rig = start();
+            let mut commands = rig.subscribe(Selection::new());
+            assert_eq!(rig.catch_up(&mut commands), ["old", "lost"]);
+        };
+        restore_after(&cluster, read, "a b");
+        let mut rig = start();
+        let mut commands = rig.subscribe(Selection::new());
+        assert_eq!(rig.read_for(&mut commands, 3 * MINUTE), [MISSED, "old", "a", "b"]);
+    }
+}
+
+/// Returns a device that reads from broker 1, behind a firewall that hides the brokers with these ids.
+fn behind_firewall(
+    cluster: &Cluster,
+    hidden: impl Iterator<Item = u16>,
+) -> (Rig<'static>, Consumer<'static>) {
+    let mut rig = Rig::without_store::<1>(cluster, OPTIONS);
+    rig.device.blocked_ports = hidden.map(|node| 9_091 + node).collect();
+    let mut commands = rig.subscribe(Selection::new());
+    assert_eq!((cluster.leader(TOPIC, 0), rig.catch_up(&mut commands).len()), (Some(1), 0));
+    (rig, commands)
+}
+
+#[test]
+fn hidden_brokers_delay_a_command_by_seconds() {
+    for brokers in [2, 3, 6] {
+        let cluster = cluster(brokers, 1);
+        let (mut rig, mut commands) = behind_firewall(&cluster, 2..=brokers);
+        for _ in 0..400 {
+            append(&cluster, 0, "a");
+            assert_eq!(rig.read_for(&mut commands, 4 * SECOND), ["a"], "at {:?}", cluster.now());
+            assert_eq!(rig.causes(), []);
+        }
+        // Each of the five refreshes has tried one broker, and returned.
+        assert_eq!(rig.device.opened, 1 + 2 * 5);
+    }
+}
+
+#[test]
+fn a_later_refresh_finds_the_only_broker_that_can_tell_of_a_replaced_leader() {
+    let cluster = cluster(5, 1);
+    let (mut rig, mut commands) = behind_firewall(&cluster, 2..=4);
+    strike_leader(&cluster, Effect::Isolate);
+    append(&cluster, 0, "a");
+    let successor = cluster.leader(TOPIC, 0).unwrap() as u16;
+    rig.read_for(&mut commands, 16 * MINUTE);
+    // The first three refreshes have failed, so only the fourth can name this broker.
+    rig.device.blocked_ports.retain(|port| *port != 9_091 + successor);
+    assert_eq!(rig.read_for(&mut commands, 5 * MINUTE), ["a"]);
+}
+
+#[test]
+fn a_consumer_of_event_hubs_is_caught_up_only_with_the_newest_record() {
+    let cluster = cluster(1, 1);
+    cluster.imitate(kafka_sim::Service::EventHubs);
+    for count in 1..40 {
+        append(&cluster, 0, &"x".repeat(200));
+        let mut rig = Rig::without_store::<1>(&cluster, OPTIONS);
+        let mut commands = rig.subscribe(Selection::new());
+        assert_eq!(rig.catch_up(&mut commands).len(), count);
     }
 }

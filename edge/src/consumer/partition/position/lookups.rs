@@ -101,10 +101,8 @@ impl AssignedPartition {
     /// Returns `true` if the leader has changed since the position was valid, so that the log may have been truncated.
     fn needs_validation(&self) -> bool {
         let (valid, current) = (self.lineage().leader_epoch, self.leader_epoch());
-        // With the same topic id, a lower epoch is only stale metadata. Without ids, it shows that the topic was recreated.
-        let has_changed =
-            current > valid || current < valid && self.lineage().topic == TopicTag::NONE;
-        has_changed && valid >= 0 && current >= 0 && self.fetch_offset() > Some(0)
+        // The client takes a lower epoch only once all brokers have named one, so it is not stale metadata.
+        current != valid && valid >= 0 && current >= 0 && self.fetch_offset() > Some(0)
     }
 
     /// Notes that the position is valid with the current leader.
@@ -118,7 +116,12 @@ impl AssignedPartition {
     /// Takes the offset up to which the leader's log is the one that was read. It is negative if the leader does not know that.
     pub(crate) fn handle_epoch_end(&mut self, cx: &mut Context<'_>, end: i64) -> Option<u64> {
         if self.leader_epoch() < self.lineage().leader_epoch {
-            return self.handle_other_log(cx, Bookmark::Offset(0), Cause::TopicRecreated);
+            // The epochs have begun again. If the topic has kept its id, it was restored from a backup, which may end anywhere.
+            let (bookmark, cause) = match self.lineage().topic {
+                TopicTag::NONE => (Bookmark::Offset(0), Cause::TopicRecreated),
+                _ => (Bookmark::Oldest, Cause::LogTruncated),
+            };
+            return self.handle_other_log(cx, bookmark, cause);
         } else if end >= 0 && Some(end) < self.position() {
             return self.handle_other_log(cx, Bookmark::Offset(end), Cause::LogTruncated);
         }

@@ -116,9 +116,9 @@ impl AssignedPartition {
         self.leave_request();
     }
 
-    /// Gives the program the records of a corrupt batch again, also if it restarts now.
-    pub(crate) fn repeat_batch(&mut self) {
-        self.position.update(|cursor| cursor.next = cursor.fetched);
+    /// Returns to `offset`, since the records from there on were in a corrupt batch.
+    pub(crate) fn repeat_from(&mut self, offset: i64) {
+        self.position.update(|cursor| cursor.next = offset.min(cursor.next));
         self.request_commit();
     }
 

@@ -46,6 +46,7 @@ fn of_protocol(error: &Error, stage: Stage) -> TlsFault {
     match (error, stage) {
         (_, Stage::ClientAuth(ClientAuth::SigningFailed)) => TlsFault::SigningFailed,
         (Error::InvalidCertificate(error), _) => of_certificate(error),
+        (Error::FailedToGetCurrentTime, _) => TlsFault::TimeUnknown,
         (Error::AlertReceived(alert), _) => of_alert(*alert, stage),
         (Error::PeerIncompatible(reason), _) => match reason {
             ServerDoesNotSupportTls12Or13 | ServerTlsVersionIsDisabledByOurConfig => {
