@@ -203,7 +203,7 @@ impl Reader for Inbox<'_> {
         use EventKind::*;
         match (step, *event) {
             (Step::Metadata, I32(MetadataResponseBroker::node_id, id))
-                if id >= self.saved.route.node_id || !self.saved.asks_all() =>
+                if id as u32 >= self.saved.route.node_id as u32 || !self.saved.asks_all() =>
             {
                 response.witness = Some(response.witness.map_or(id, |lowest| lowest.min(id)))
             }
@@ -310,8 +310,8 @@ impl Inbox<'_> {
         let knowledge = connection.follow_leader(&mut self.saved.route, config, host)?;
         self.saved.set_asks_all(true);
         if knowledge == Some(Knowledge::Leader) {
-            // The response is from that broker itself.
-            self.saved.route.node_id = self.saved.route.node_id.saturating_add(1);
+            // The response is from that broker itself. Ids are compared without a sign, so the highest one has a successor too.
+            self.saved.route.node_id = self.saved.route.node_id.wrapping_add(1);
             self.saved.route.set_versions(None);
             connection.surprises = 0;
             self.attempts.end_backoff();
