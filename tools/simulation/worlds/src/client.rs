@@ -34,6 +34,7 @@ impl Client {
                     FullStore,
                     MissingKeys,
                     InvalidIds,
+                    UnsetClock,
                     BusyChip,
                     Seeks,
                     Assigns,

@@ -264,7 +264,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         if self.modem.witness.is_throttled && self.world.has(Feature::Flush) {
             causes::check_throttled(&status)?;
         }
-        self.counts.check(&mut self.oracle.ledger, status, self.modem.witness.evidence)?;
+        self.counts.check(&mut self.oracle.ledger, status, self.modem.witness.testify())?;
         if status.cause.is_none() && self.wake.is_none() && !self.modem.is_connected() {
             self.note_rest();
         }

@@ -18,6 +18,7 @@ use crate::world::broker::{ALIAS, Broker};
 use crate::world::firmware::{GROUP, USER};
 use crate::world::topic::Obstacle;
 use kafka_sim::{Cluster, Effect, Fault, Link, Mechanism, Release, Service, Settings};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 pub struct Site<'w> {
@@ -36,7 +37,7 @@ pub struct Site<'w> {
     has_quotas: bool,
     appended: usize,
     /// The time until which a replaced leader may serve clients.
-    isolated_until: Duration,
+    isolated_until: BTreeMap<i32, Duration>,
     mailbox: Option<Mailbox<'w>>,
 }
 
@@ -68,7 +69,7 @@ impl<'w> Site<'w> {
                 is_mended: false,
                 has_quotas: true,
                 appended: 0,
-                isolated_until: Duration::ZERO,
+                isolated_until: BTreeMap::new(),
                 mailbox: Mailbox::new(world),
             };
         site.build();

@@ -97,12 +97,17 @@ impl World {
     }
 
     pub fn has_topic_ids(&self) -> bool {
-        !self.features.any(&[Feature::EventHubs, Feature::Redpanda, Feature::Kafka2_1])
+        !self.features.any(&[Feature::EventHubs, Feature::Kafka2_1])
+    }
+
+    /// Returns `true` if `kafka-edge` never learns the time.
+    pub fn lacks_time(&self) -> bool {
+        self.features.any(&[Feature::NoClock, Feature::UnsetClock])
     }
 
     /// Returns `true` if a Fetch response tells where the logs diverge after an unclean election.
     pub fn tells_divergence(&self) -> bool {
-        self.has_topic_ids() && !self.has(Feature::WarpStream)
+        self.has_topic_ids() && !self.features.any(&[Feature::Redpanda, Feature::WarpStream])
     }
 
     /// Returns `true` if the cluster may destroy acknowledged records.

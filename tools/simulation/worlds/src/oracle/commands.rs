@@ -157,6 +157,13 @@ impl<'w> Inbox<'w> {
                         && (command.value == Err(Skip::Recreated)
                             || command.value == Err(Skip::Truncated) && is_shorter)
                 }
+                // Without topic ids, its lower leader epoch reveals a new topic, which has none of the earlier posts.
+                Place::At { posts, .. } if command.value == Err(Skip::Recreated) => {
+                    command.offset == -1
+                        && !self.world.has_topic_ids()
+                        && self.world.has(Feature::CommandsRecreated)
+                        && version.entries.iter().all(|entry| entry.post >= posts)
+                }
                 Place::At { offset, posts, .. } => match version.divergence(offset, posts) {
                     Some(end)
                         if command.value == Err(Skip::Truncated)

@@ -161,7 +161,7 @@ impl<'w> Counts<'w> {
             let end = settled(status) + self.unconfirmed.len();
             ledger.drop_in_doubt(settled(last)..end.min(self.uncertain_end));
         }
-        // These services have the APIs of a Kafka before 2.8, so the sensor does not trust the end of their log.
+        // The sensor does not trust the end of the log on Redpanda, or with the APIs of a Kafka before 2.8.
         let is_old =
             self.world.features.any(&[Feature::EventHubs, Feature::Redpanda, Feature::Kafka2_1]);
         let is_evident = match status.doubt {
@@ -170,10 +170,10 @@ impl<'w> Counts<'w> {
             // A batch in doubt cannot be resent as it was if the broker refuses its producer id.
             Some(Doubt::OutOfSequence) if evidence.has_invalid_id && evidence.has_doubt => true,
             // The same section: a replaced leader seems to have lost records.
-            Some(Doubt::LogGap | Doubt::OutOfSequence) => self.world.has(Feature::ReplacedLeaders),
+            Some(Doubt::LogGap | Doubt::OutOfSequence) => evidence.has_replaced_leader,
             // It can also still have the topic from before that was recreated.
             Some(Doubt::TargetChanged) => {
-                self.world.has(Feature::ReplacedLeaders) && self.world.has(Feature::TopicRecreated)
+                evidence.has_replaced_leader && self.world.has(Feature::TopicRecreated)
             }
             _ => false,
         };

@@ -331,7 +331,7 @@ impl<'w> Ledger<'w> {
         };
         // Clocks count whole milliseconds.
         let attempts = now - (clock::now() - entry.taken_at).as_millis() as i64 - 2..=now + 2;
-        let expected = if self.world.has(Feature::NoClock) { -1..=-1 } else { attempts };
+        let expected = if self.world.lacks_time() { -1..=-1 } else { attempts };
         ensure!(
             expected.contains(&record.timestamp),
             "truth: a record has a wrong timestamp",

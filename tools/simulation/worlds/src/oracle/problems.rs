@@ -30,6 +30,7 @@ pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
             Cause::Refused(ErrorCode::InvalidRecord) => &[MissingKeys],
             Cause::Refused(ErrorCode::InvalidProducerIdMapping) => &[InvalidIds],
             Cause::RecordsLost => &[Damage],
+            Cause::ClockNotSet => &[UnsetClock],
             Cause::Unreachable(_) | Cause::Disconnected => &[
                 Doubts,
                 FullStore,

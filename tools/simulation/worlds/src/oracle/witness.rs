@@ -20,6 +20,10 @@ pub struct Witness {
     pub is_throttled: bool,
     /// The values of the records whose batch a broker has refused for a timestamp.
     pub untimely: BTreeSet<Vec<u8>>,
+    /// `true` if the sensor has talked to a replaced leader since the last acknowledgement.
+    is_batch_exposed: bool,
+    /// `true` if the last Produce response was an acknowledgement without a timestamp, from which the sensor learns of CreateTime.
+    pub shows_create_time: bool,
 }
 
 /// The events since the sensor was last at rest with no record waiting.
@@ -30,6 +34,8 @@ pub struct Evidence {
     pub has_invalid_id: bool,
     /// `true` if the sensor may not know whether a batch is written.
     pub has_doubt: bool,
+    /// `true` if a batch that was not acknowledged at the last check has met a replaced leader.
+    pub has_replaced_leader: bool,
 }
 
 enum Request {
@@ -41,6 +47,18 @@ enum Request {
 impl Witness {
     pub fn connect(&mut self) {
         (self.evidence.has_connected, self.is_throttled) = (true, false);
+    }
+
+    pub fn meet_replaced_leader(&mut self) {
+        self.is_batch_exposed = true;
+        self.evidence.has_replaced_leader = true;
+    }
+
+    /// Returns the evidence for a check of the counts. After it, a replaced leader explains nothing about later batches.
+    pub fn testify(&mut self) -> Evidence {
+        let has_replaced_leader = self.evidence.has_replaced_leader || self.is_batch_exposed;
+        self.evidence.has_replaced_leader = false;
+        Evidence { has_replaced_leader, ..self.evidence }
     }
 
     pub fn send(&mut self, bytes: &[u8]) {
@@ -57,7 +75,10 @@ impl Witness {
         while let Some(frame) = take_frame(&mut self.received) {
             match self.in_flight.pop_front().expect("a response has a request") {
                 Request::Produce { version, values } => {
-                    match decode::<ProduceResponse>(version, &frame[4..]).only() {
+                    let result = decode::<ProduceResponse>(version, &frame[4..]).only();
+                    self.is_batch_exposed &= result.is_err();
+                    self.shows_create_time = result.is_ok_and(|own| own.log_append_time_ms < 0);
+                    match result {
                         Ok(_) | Err(ErrorCode::MessageTooLarge) => {}
                         Err(ErrorCode::InvalidTimestamp) => self.untimely.extend(values),
                         Err(ErrorCode::InvalidProducerIdMapping) => {

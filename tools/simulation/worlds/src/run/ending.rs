@@ -183,8 +183,12 @@ impl Life<'_, '_, '_, '_> {
         let awaits_fetch = self.world.has(Feature::LongPoll) && self.writable_topics().is_empty();
         let poll = if awaits_fetch { device::LONG_POLL } else { Duration::ZERO };
         let end = clock::now() + EVENT_LIFETIME + poll;
-        while self.status.problem.is_some() && self.step(end)? {}
-        if self.status.problem.is_some() {
+        // A clock that was never set stays so.
+        let has_problem = |life: &Self| {
+            life.kafka.problems().any(|own| own.cause() != kafka_edge::Cause::ClockNotSet)
+        };
+        while has_problem(self) && self.step(end)? {}
+        if has_problem(self) {
             // Only a response ends the problem of a single event.
             if let Some(topic) = self.writable_topics().first() {
                 self.outbox.add(*topic, Route::Any, PROBE_LEN);
@@ -192,10 +196,7 @@ impl Life<'_, '_, '_, '_> {
             self.settle()?;
         }
         self.pursue(|life| {
-            life.kafka
-                .status()
-                .problem
-                .map(|_| ("a problem outlasts its cause".into(), String::new()))
+            has_problem(life).then(|| ("a problem outlasts its cause".into(), String::new()))
         })
     }
 

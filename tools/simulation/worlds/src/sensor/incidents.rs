@@ -1,4 +1,4 @@
-//! The faults of the flash, the changes of the clock, the firmware updates and the clones of a sensor.
+//! The faults of the flash, the changes of the clock, the firmware updates, the clones and the restored flash of a sensor.
 
 use crate::clock;
 use crate::failure::{Verdict, ensure};
@@ -11,6 +11,10 @@ use crate::sensor::login::Login;
 use crate::story::incidents::Incident;
 use crate::trace::trace;
 use kafka_sensor::Cause;
+use std::time::Duration;
+
+/// The time that writing a dump back takes.
+const RESTORE_TIME: Duration = Duration::from_secs(5);
 
 impl<const W: usize, const P: usize> Run<'_, W, P> {
     pub(super) fn suffer(&mut self, incident: Incident) -> Verdict {
@@ -47,6 +51,29 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
                 self.image.serial += 1;
                 self.counts.allow_move(&self.oracle.ledger);
                 return self.restart(BOOT_TIME);
+            }
+            Incident::Restore => {
+                self.cut_power();
+                // docs/clients/delivery.md#what-can-go-undetected: records that wait in a copy are written again, and new ones can
+                // be lost on Redpanda, without a right clock, or if they are backdated.
+                use Feature::*;
+                let is_detectable = self.modem.witness.shows_create_time
+                    && !self.world.features.any(&[
+                        Redpanda,
+                        NoClock,
+                        ClockAhead,
+                        UnsetClock,
+                        OwnTimestamps,
+                        Backdated,
+                    ]);
+                let is_empty = self
+                    .open(self.board.copy(), false)
+                    .is_ok_and(|copy| copy.status().waiting == 0);
+                if is_empty && is_detectable {
+                    self.run_original();
+                    self.counts.excuse(&self.oracle.ledger);
+                }
+                return self.restart(RESTORE_TIME);
             }
         }
         self.board.plan_driver_faults();

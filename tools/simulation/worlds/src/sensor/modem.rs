@@ -39,6 +39,8 @@ pub struct Modem<'w> {
     has_missed: bool,
     has_written: bool,
     pub witness: Witness,
+    /// The address of the last connection.
+    address: String,
     /// `None` while the time of day is right.
     pub wrong_clock: Option<WrongClock>,
 }
@@ -86,6 +88,7 @@ impl<'w> Modem<'w> {
             has_missed: false,
             has_written,
             witness: Witness::default(),
+            address: String::new(),
             wrong_clock: world.sensor.as_ref().and_then(|setup| setup.wrong_clock),
         }
     }
@@ -118,6 +121,7 @@ impl<'w> Modem<'w> {
     /// Reads, but waits only until `end`.
     pub fn read_until(&mut self, end: Duration, buffer: &mut [u8]) -> Result<usize, ErrorKind> {
         self.begin_operation();
+        self.watch_leader();
         self.round_trips += u64::from(std::mem::take(&mut self.has_written));
         let socket = self.socket.as_mut().expect("the client reads from an open connection");
         loop {
@@ -131,6 +135,13 @@ impl<'w> Modem<'w> {
                 Poll::Pending if clock::now() >= end => return Err(ErrorKind::TimedOut),
                 Poll::Pending => self.site.advance_to(self.site.next_event().min(end)),
             }
+        }
+    }
+
+    /// Tells the witness if the connection leads to a leader that was replaced.
+    fn watch_leader(&mut self) {
+        if self.site.is_replaced_leader(&self.address) {
+            self.witness.meet_replaced_leader();
         }
     }
 
@@ -194,6 +205,7 @@ impl kafka_sensor::Modem for Modem<'_> {
         self.pass(self.world.link.round_trip);
         let socket = socket.inspect_err(|error| trace!("net", "no connection: {error}"));
         self.socket = Some(socket.map_err(|error| error.kind())?);
+        self.address = address;
         Ok(())
     }
 
@@ -218,6 +230,7 @@ impl Write for Modem<'_> {
         self.begin_operation();
         (self.busy.1, self.has_written) = (0, true);
         self.site.post_during_wake();
+        self.watch_leader();
         let socket = self.socket.as_mut().expect("the client writes to an open connection");
         let sent = socket.send(bytes);
         // The sensor cannot tell how much of a failed write has left.

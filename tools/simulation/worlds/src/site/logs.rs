@@ -21,12 +21,21 @@ impl Site<'_> {
         trace!("world", "leader {node}: {effect:?} for {lasts:?}");
         self.cluster.strike(node, effect, lasts);
         if effect == Effect::Isolate {
-            self.isolated_until = self.isolated_until.max(clock::now() + lasts);
+            let until = self.isolated_until.entry(node).or_default();
+            *until = (clock::now() + lasts).max(*until);
         }
     }
 
     pub fn has_replaced_leader(&self) -> bool {
-        clock::now() < self.isolated_until
+        self.isolated_until.values().any(|until| clock::now() < *until)
+    }
+
+    /// Returns `true` if `address` may lead to a leader that was replaced. One that is no broker's can lead to any.
+    pub fn is_replaced_leader(&self, address: &str) -> bool {
+        self.has_replaced_leader()
+            && self.cluster.brokers().iter().filter(|(_, own)| own == address).all(|(node, _)| {
+                self.isolated_until.get(node).is_some_and(|until| clock::now() < *until)
+            })
     }
 
     /// Plans a fault for the next Produce request, after which the client cannot know if the batch is written.

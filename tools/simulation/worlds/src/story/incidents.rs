@@ -21,6 +21,8 @@ pub enum Incident {
     NewTopic(usize),
     /// A device with another id starts with a copy of the flash, after the original has sent more records.
     Clone,
+    /// The same, but the copy is written back to the original.
+    Restore,
     /// A wrong clock is set, or a right one goes wrong again.
     ClockChange,
     /// This number of reads will return wrong bytes without an error, at most one in each call of the sensor.
@@ -55,7 +57,9 @@ impl Episode<'_> {
             Feature::Damage => Event::Incident(Incident::Damage),
             Feature::BootstrapUpdates => Event::Incident(Incident::NewBootstrap),
             Feature::TopicUpdates => Event::Incident(Incident::NewTopic(topic)),
-            Feature::Clones => Event::Incident(Incident::Clone),
+            Feature::Clones => {
+                Event::Incident(self.dice.pick(&[Incident::Clone, Incident::Restore]))
+            }
             Feature::ClockChanges => Event::Incident(Incident::ClockChange),
             Feature::Misreads => Event::Incident(Incident::Misreads(self.dice.size(1..=40))),
             Feature::FalseErrors => {

@@ -81,7 +81,8 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
                 }
             }
             let (connections, round_trips, took) = cost;
-            let is_shortest = is_short && !(has_reading && world.has(Kafka3_9));
+            let is_shortest =
+                is_short && !(has_reading && world.features.any(&[Kafka3_9, Redpanda]));
             let travel =
                 2 * expected as u32 * (world.link.round_trip + world.link.transfer_time(600));
             // A short wake has the time to visit only one leader.
