@@ -29,7 +29,7 @@ fn with_restored_cluster(settings: Settings, has_topic_ids: bool) -> (Cluster, C
 
 #[test]
 fn a_restored_cluster_is_reported_and_read_again() {
-    for (brokers, first_node) in [(1, 1), (1, 0), (1, i32::MAX), (2, 7), (3, 1), (12, 0)] {
+    for (brokers, first_node) in [(1, 1), (1, 0), (2, 7), (3, 1), (12, 0)] {
         for (has_topic_ids, report) in [(true, "Truncated -1"), (false, "Recreated -1")] {
             let settings = Settings { brokers, first_node, ..Settings::default() };
             let (cluster, flash) = with_restored_cluster(settings, has_topic_ids);
@@ -38,6 +38,13 @@ fn a_restored_cluster_is_reported_and_read_again() {
             assert_eq!(obey(&cluster, &flash, MINUTE), (vec![], Ok(())));
         }
     }
+}
+
+#[test]
+fn the_round_ends_after_the_highest_possible_broker_id() {
+    let (cluster, flash) = with_restored_cluster(Settings::default(), true);
+    cluster.add_broker(i32::MAX, "localhost", 9_099);
+    assert_eq!(obey(&cluster, &flash, MINUTE).0, ["Truncated -1", "old", "a", "b"]);
 }
 
 #[test]
