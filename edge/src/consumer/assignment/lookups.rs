@@ -98,15 +98,25 @@ impl Assignment<'_> {
         out.write(cx, &OFFSET_FOR_LEADER_EPOCH, body);
     }
 
-    /// Takes the positions at a leader for valid if it cannot be asked.
+    /// Takes the positions at a leader for valid if it cannot be asked, unless its epoch is lower.
     pub(in crate::consumer) fn skip_unsupported_validation(
         &mut self,
+        cx: &mut Context<'_>,
         node: NodeId,
         out: &RequestWriter<'_>,
     ) {
-        if out.version(&OFFSET_FOR_LEADER_EPOCH).is_none() {
-            let led = self.partitions.values_mut().filter(|known| known.leader() == Some(node));
-            led.for_each(|partition| partition.confirm_epoch());
+        if out.version(&OFFSET_FOR_LEADER_EPOCH).is_some() {
+            return;
+        }
+        for rank in self.partitions.ranks() {
+            if let Some(partition) = self.partitions.at_mut(rank)
+                && partition.leader() == Some(node)
+                && partition.next_request() == Kind::OffsetForLeaderEpoch
+                && let Some(missed) = partition.handle_epoch_end(cx, -1)
+            {
+                let (topic, id) = (partition.topic(), partition.id());
+                self.add_gap(cx, topic, id, missed);
+            }
         }
     }
 

@@ -166,6 +166,17 @@ fn a_restored_cluster_is_reported_and_read_again() {
 }
 
 #[test]
+fn a_restored_cluster_is_noticed_without_offset_for_leader_epoch() {
+    let cluster = cluster(1, 1);
+    cluster.disable_api(ApiKey::OFFSET_FOR_LEADER_EPOCH);
+    let mut rig = Rig::without_store::<1>(&cluster, OPTIONS);
+    let mut commands = rig.subscribe(Selection::new());
+    let read = || assert_eq!(rig.read_for(&mut commands, MINUTE), ["old", "lost"]);
+    restore_after(&cluster, read, "a b");
+    assert_eq!(rig.read_for(&mut commands, MINUTE), [MISSED, "old", "a", "b"]);
+}
+
+#[test]
 fn a_member_of_a_group_notices_a_restored_cluster() {
     for brokers in [1, 3] {
         let cluster = cluster(brokers, 1);

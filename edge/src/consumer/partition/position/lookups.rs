@@ -106,7 +106,7 @@ impl AssignedPartition {
     }
 
     /// Notes that the position is valid with the current leader.
-    pub(crate) fn confirm_epoch(&mut self) {
+    pub(in crate::consumer::partition) fn confirm_epoch(&mut self) {
         let keeps_higher = self.lineage().topic != TopicTag::NONE && self.fetch_offset() > Some(0);
         if self.leader_epoch() > self.lineage().leader_epoch || !keeps_higher {
             self.position.lineage.leader_epoch = self.leader_epoch();
