@@ -264,7 +264,7 @@ texts! {
     KAFKA_EDGE_ERROR_CONSUMER_SLOTS => "too few slots for partitions to consume; raise KAFKA_EDGE_OPTION_CONSUMER_SLOTS",
     KAFKA_EDGE_ERROR_BUFFERS => "a name, a setting, a request or a response does not fit; give the client more memory",
     KAFKA_EDGE_ERROR_UNDECODABLE => "a broker has sent a response that cannot be decoded",
-    KAFKA_EDGE_ERROR_CLOCK_NOT_SET => "a time before 2020 is ignored; set the clock, in milliseconds since 1970",
+    KAFKA_EDGE_ERROR_CLOCK_NOT_SET => "a time before 2020 is ignored; set the clock, and give timestamps in milliseconds since 1970",
     KAFKA_EDGE_ERROR_KEY_MAY_HAVE_MOVED => "the key may have used a partition that is not read",
     KAFKA_EDGE_ERROR_INCOMPLETE_VALUE => "the value of a long record is damaged or incomplete",
     KAFKA_EDGE_ERROR_UNREAD_RECORD => "a long record waits for kafka_edge_consume_rest() or kafka_edge_skip_rest()",

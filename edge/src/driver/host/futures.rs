@@ -28,7 +28,7 @@ use crate::status::report::{Outcome, Report};
 /// }
 /// ```
 ///
-/// Dropping the client blocks while it has work left, for up to two seconds. To avoid that, await
+/// Dropping the client blocks while it has work left, which in an outage takes a request timeout. To avoid that, await
 /// [`flush_async`](Self::flush_async) and [`leave_async`](Self::leave_async) first, or drop it on a thread that may block.
 ///
 /// # Cancellation
