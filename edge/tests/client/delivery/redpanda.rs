@@ -15,6 +15,8 @@ fn a_batch_that_only_the_leader_has_does_not_count_as_delivered() {
     site.cluster.imitate(Service::Redpanda);
     let (mut rig, values) = (Rig::start(&site, Disk::default()), numbered("a", 0..2));
     rig.deliver("t", &values[..1]);
+    // With this record, the high watermark is where it would be with the batch.
+    site.produce("t", 0, &numbered("other", 0..1));
     let (leader, minute) = (site.cluster.leader("t", 0).unwrap(), Duration::from_secs(60));
     site.cluster.strike(leader, Effect::Lag, minute);
     rig.send("t", &values[1..]);
