@@ -24,7 +24,7 @@ pub const fn is_one_short(last_stable_offset: i64, high_watermark: i64) -> bool 
     high_watermark.wrapping_sub(last_stable_offset) == 1
 }
 
-/// What a cluster id tells about the software of the brokers.
+/// The software of the brokers, as far as their cluster id shows it.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ClusterKind {
     /// The number of bytes that have matched Redpanda's prefix, or `u8::MAX` after one that differs.

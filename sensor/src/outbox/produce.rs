@@ -127,7 +127,7 @@ impl<F: NorFlash> Outbox<'_, F> {
     /// Returns `true` if an acknowledgement with `append_time` is that of an earlier batch, which a copy of the store has sent.
     ///
     /// In a topic with CreateTime, Kafka names a timestamp only for a duplicate. A topic that has changed to LogAppendTime names one
-    /// from after the batch was sent.
+    /// from after the batch was sent. This also notes whether the topic has CreateTime.
     fn acknowledges_copy(&mut self, append_time: i64) -> bool {
         let is_copy = self.is_from_copy(append_time)
             || self.store.progress().has_create_time()

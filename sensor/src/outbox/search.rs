@@ -143,6 +143,7 @@ impl<F: NorFlash> Outbox<'_, F> {
 
     /// Has the batch searched for, even if the broker still remembers the producer.
     pub(super) fn require_search(&mut self) {
+        // A search that has downloaded anything goes on, also after a restart.
         self.spend(1);
     }
 

@@ -183,7 +183,7 @@ impl<'t> Fetch<'t> {
             self.is_one_short = false;
             *end = value;
         } else if field == PartitionData::last_stable_offset && value >= 0 {
-            self.is_one_short = end.wrapping_sub(value) == 1;
+            self.is_one_short = crate::session::client_rules::is_one_short(value, *end);
             *end = value;
         } else if field == PartitionData::records {
             self.stage = Stage::Records;
