@@ -1,10 +1,8 @@
 //! The cost of a wake, beside MQTT, and the targets for it.
 
 mod commands;
-mod idle;
 mod mqtt;
 pub(crate) mod sensor;
-mod spread;
 mod table;
 pub(crate) mod tls;
 mod wakes;
@@ -28,8 +26,6 @@ pub(crate) fn run(cluster: &Cluster, old: &Cluster, mqtt_ports: [u16; 2]) -> boo
     commands::measure(&mut table, cluster);
     table.begin_figures();
     flash(&mut table, cluster);
-    idle::measure(&mut table);
-    spread::measure(&mut table, cluster);
     table.finish()
 }
 

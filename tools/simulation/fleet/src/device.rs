@@ -3,7 +3,6 @@
 pub(crate) mod flash;
 pub(crate) mod link;
 pub(crate) mod modem;
-pub(crate) mod radio;
 pub(crate) mod socket;
 pub(crate) mod tls;
 

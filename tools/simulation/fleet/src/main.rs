@@ -7,7 +7,6 @@ mod cluster;
 mod cuts;
 mod device;
 mod memory;
-mod month;
 mod refusals;
 mod sensor;
 
@@ -27,8 +26,6 @@ usage: kafka-codec-fleet COMMAND, where DIR is the directory of a cluster from t
   sensors DIR DEVICES EXPIRATION_MS SEED        the same as `cuts`, with kafka-sensor
   sensor-wakes DIR OLD_DIR                      the cost of a wake of kafka-sensor, on Kafka 4.4 and on 3.9
   sensor-commands DIR                           the cost of a wake of kafka-sensor with commands, on two brokers
-  sensor-month DIR CERTIFICATES MQTT_PORT MQTT_TLS_PORT SEED
-                                                a month's traffic of kafka-sensor and of MQTT, with TLS and power cuts
   sensor-denials DIR                            the status of kafka-sensor with a wrong password and without ACLs
   sensor-faults DIR                             kafka-sensor with wrong clocks, lasting refusals and fetch quotas
   sensor-new-topics DIR                         the first wake of kafka-sensor, on a broker that creates topics on demand";
@@ -66,10 +63,6 @@ fn run(arguments: &[&str]) -> Option<bool> {
         }
         ["sensor-commands", dir] => {
             return Some(bench::sensor::run_with_commands(&Cluster::open(dir)));
-        }
-        ["sensor-month", dir, certificates, port, tls_port, seed] => {
-            let ports = [port.parse().ok()?, tls_port.parse().ok()?];
-            return Some(month::run(&Cluster::open(dir), certificates, ports, seed.parse().ok()?));
         }
         ["sensor-faults", dir] => return Some(sensor::faults::run(&Cluster::open(dir))),
         ["sensor-new-topics", dir] => sensor::faults::new_topics::run(&Cluster::open(dir)),

@@ -8,7 +8,6 @@ use crate::cluster::unix_ms;
 use crate::device::flash;
 use crate::device::link::{Cut, PATIENCE};
 use crate::device::modem::Cost;
-use crate::device::radio::Radio;
 use crate::sensor::modem::Modem;
 use kafka_codec::session::sasl::{Mechanism, Plain, Scram, Sha256};
 use kafka_sensor::{Cause, Commands, Config, Sensor, Status};
@@ -93,7 +92,11 @@ impl<'a> Program<'a> {
 
     /// Boots, takes a reading if there is one, and runs until all is delivered, the time is up or the power fails.
     pub(crate) fn wake(&self, value: Option<&str>, cut: Option<Cut>) -> Wake {
-        self.boot(value, cut, None)
+        flash::power_on(&self.flash, cut);
+        let clock_error_ms = self.has_clock.then_some(self.clock_error_ms);
+        let (mut wake, mut modem) = (Wake::default(), Modem::new(&self.flash, clock_error_ms, cut));
+        self.run(value, &mut modem, &mut wake);
+        Wake { cost: modem.cost(), sleeps: modem.sleeps, ..wake }
     }
 
     /// Boots, stores each value with its time in milliseconds since 1970, and powers off without connecting.
@@ -105,20 +108,6 @@ impl<'a> Program<'a> {
         for (value, time) in readings {
             sensor.send_at(value.as_bytes(), *time).expect("the sensor takes a reading");
         }
-    }
-
-    /// Runs a wake over TLS, for as long as `radio` has power.
-    pub(crate) fn wake_with_radio(&self, value: &str, radio: &Radio) -> Wake {
-        self.boot(Some(value), None, Some(radio.clone()))
-    }
-
-    fn boot(&self, value: Option<&str>, cut: Option<Cut>, radio: Option<Radio>) -> Wake {
-        flash::power_on(&self.flash, cut);
-        let clock_error_ms = self.has_clock.then_some(self.clock_error_ms);
-        let (mut wake, mut modem) =
-            (Wake::default(), Modem::new(&self.flash, clock_error_ms, cut, radio));
-        self.run(value, &mut modem, &mut wake);
-        Wake { cost: modem.cost(), sleeps: modem.sleeps, ..wake }
     }
 
     fn open<'c>(&self, config: &'c Config<'c>) -> Result<Sensor<'c, Blocking<4, PAGE>>, Cause> {

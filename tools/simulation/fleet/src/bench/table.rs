@@ -11,7 +11,6 @@ pub(super) struct Table {
 pub(super) enum Target {
     None,
     AtMost(usize),
-    AtLeast(usize),
 }
 
 /// The most that a wake may cost.
@@ -54,7 +53,6 @@ impl Table {
         let (target, is_met) = match target {
             Target::None => (String::new(), true),
             Target::AtMost(limit) => (format!("at most {limit}"), value <= limit),
-            Target::AtLeast(limit) => (format!("at least {limit}"), value >= limit),
         };
         self.row(name, &value.to_string(), &target, is_met);
     }

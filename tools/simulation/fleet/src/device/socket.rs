@@ -4,7 +4,7 @@ use crate::admin::connect;
 use crate::device::modem::Cost;
 use std::cell::RefCell;
 use std::io::{self, Read, Write};
-use std::net::{Shutdown, TcpStream};
+use std::net::TcpStream;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -39,14 +39,6 @@ pub(crate) struct Socket {
 impl Socket {
     pub(crate) fn set_read_timeout(&self, timeout: Duration) -> io::Result<()> {
         self.stream.set_read_timeout(Some(timeout))
-    }
-
-    /// Ends the connection once the broker has handled all that it has received, and counts the bytes that it still sends.
-    pub(crate) fn drain(&mut self) {
-        // Closing with unread bytes would reset the connection, and the broker could then discard a request.
-        _ = self.stream.shutdown(Shutdown::Write);
-        self.has_written = false;
-        _ = io::copy(self, &mut io::sink());
     }
 }
 

@@ -1,4 +1,4 @@
-//! The modem of kafka-sensor on a socket that counts its traffic. It cuts the power at the first Produce request, or with its radio.
+//! The modem of kafka-sensor on a socket that counts its traffic. It cuts the power at the first Produce request.
 //!
 //! Without power, the flash and the socket fail, and the timer jumps ahead, so that `flush` returns without any effect.
 
@@ -6,12 +6,11 @@ use crate::admin::read_frame;
 use crate::cluster::unix_ms;
 use crate::device::link::{Cut, PATIENCE};
 use crate::device::modem::{Cost, requests};
-use crate::device::radio::{Radio, Tls};
-use crate::device::socket::{Meter, Socket, Stream};
+use crate::device::socket::{Meter, Socket};
 use crate::sensor::Flash;
 use kafka_codec::ApiKey;
 use kafka_sensor::Time;
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Read, Write};
 use std::time::{Duration, Instant};
 
 pub(super) struct Modem<'f> {
@@ -19,48 +18,23 @@ pub(super) struct Modem<'f> {
     /// The milliseconds by which the clock is ahead, or `None` without a clock.
     clock_error_ms: Option<i64>,
     cut: Option<Cut>,
-    radio: Option<Radio>,
     boot: Instant,
     /// The time that has seemed to pass since the power failed.
     skipped: Duration,
     timeout: Duration,
     meter: Meter,
-    socket: Option<Connection>,
+    socket: Option<Socket>,
     /// The bytes that were written since the last read. They leave at the next read, when the requests are complete.
     unsent: Vec<u8>,
     /// The pauses that the sensor has asked for while it had power.
     pub(super) sleeps: Vec<Duration>,
 }
 
-enum Connection {
-    Plain(Socket),
-    Tls(Box<Tls>),
-}
-
 impl<'f> Modem<'f> {
-    /// Returns a modem that connects through `radio` with TLS, or else without.
-    pub(super) fn new(
-        flash: &'f Flash,
-        clock_error_ms: Option<i64>,
-        cut: Option<Cut>,
-        radio: Option<Radio>,
-    ) -> Self {
-        let (skipped, socket, unsent, sleeps) = Default::default();
-        let meter = radio.as_ref().map(|radio| radio.meter.clone()).unwrap_or_default();
+    pub(super) fn new(flash: &'f Flash, clock_error_ms: Option<i64>, cut: Option<Cut>) -> Self {
+        let (skipped, meter, socket, unsent, sleeps) = Default::default();
         let (boot, timeout) = (Instant::now(), PATIENCE);
-        Self {
-            flash,
-            clock_error_ms,
-            cut,
-            radio,
-            boot,
-            skipped,
-            timeout,
-            meter,
-            socket,
-            unsent,
-            sleeps,
-        }
+        Self { flash, clock_error_ms, cut, boot, skipped, timeout, meter, socket, unsent, sleeps }
     }
 
     pub(super) fn cost(&self) -> Cost {
@@ -68,9 +42,6 @@ impl<'f> Modem<'f> {
     }
 
     fn check_power(&self) -> io::Result<()> {
-        if self.radio.as_ref().is_some_and(Radio::is_off) {
-            self.flash.power_off();
-        }
         if self.flash.is_off() { Err(ErrorKind::NetworkDown.into()) } else { Ok(()) }
     }
 
@@ -79,7 +50,6 @@ impl<'f> Modem<'f> {
         self.check_power()?;
         let frames = std::mem::take(&mut self.unsent);
         let socket = self.socket.as_mut().expect("the sensor uses only an open connection");
-        let mut socket = socket.stream();
         self.meter.0.borrow_mut().requests.extend(requests(&frames));
         let produce = requests(&frames).position(|(api, _)| api == ApiKey::PRODUCE);
         match (self.cut, produce) {
@@ -89,7 +59,7 @@ impl<'f> Modem<'f> {
             (Some(Cut::AfterSend), _) => socket.write_all(&frames)?,
             (Some(Cut::BeforeSave), Some(index)) => {
                 socket.write_all(&frames)?;
-                (0..=index).try_for_each(|_| read_frame(&mut socket).map(drop))?;
+                (0..=index).try_for_each(|_| read_frame(socket).map(drop))?;
             }
         }
         self.socket = None;
@@ -100,20 +70,8 @@ impl<'f> Modem<'f> {
     fn receive(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         self.send()?;
         let socket = self.socket.as_mut().expect("is still open");
-        // Over TLS, no trial waits for a silent broker.
-        if let Connection::Plain(socket) = socket {
-            socket.set_read_timeout(self.timeout)?;
-        }
-        socket.stream().read(buffer)
-    }
-}
-
-impl Connection {
-    fn stream(&mut self) -> &mut dyn Stream {
-        match self {
-            Self::Plain(socket) => socket,
-            Self::Tls(tls) => tls,
-        }
+        socket.set_read_timeout(self.timeout)?;
+        socket.read(buffer)
     }
 }
 
@@ -141,12 +99,7 @@ impl kafka_sensor::Modem for Modem<'_> {
 
     fn connect(&mut self, host: &str, port: u16) -> io::Result<()> {
         self.check_power()?;
-        let opened = match &self.radio {
-            Some(radio) => radio.open(host, port).map(|tls| Connection::Tls(tls.into())),
-            None => self.meter.open(host, port).map(Connection::Plain),
-        };
-        self.check_power()?;
-        self.socket = Some(opened?);
+        self.socket = Some(self.meter.open(host, port)?);
         Ok(())
     }
 
