@@ -49,6 +49,7 @@ Variables:
   INSTALL_RUST_SRC   a program that gives a toolchain the standard library's source, if rustup cannot
   NIGHTLY            a toolchain to use in place of the nightly Rust in tools/scripts/versions.sh
   SKIP_CODEC_TESTS   if set, the part tests leaves the codec to 'cargo test', except for its checksums. Needs jq
+  UPDATE_CEILINGS    if set, the parts in the group ceilings record their sizes in place of failing
   WORLDS             the number of seeds in the parts wide and sensor, by default 2000
   FUZZ_SECONDS       the time for each fuzz target in each variant, by default 5
   TORTURE_SECONDS    the time for the part torture, by default 60

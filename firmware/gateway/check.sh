@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Lints the gateway, tests it in a simulated site, checks that wrong settings fail the build, and prints the sizes in bytes.
-# Fails if a size is above its limit. `./check.sh gateway-image` installs what it needs.
+# Fails if a size is above its ceiling. `./check.sh gateway-image` installs what it needs.
 set -euo pipefail
 cd "$(dirname "$0")"
 nightly=$(../../tools/scripts/nightly)
@@ -64,7 +64,7 @@ refuses 's/ca\.pem/ca.key/' 'has no certificate'
 # Prints the size of the static variable whose name ends with this text.
 size_of() { nm -CS -t d "$image" | awk -v name="$1" '$0 ~ name "$" { print $2 + 0; found = 1 } END { exit !found }'; }
 
-measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
+measure() { # NAME SED_COMMAND
     local flash ram connections sockets=0 socket name
     settings "$2"
     cargo "+$nightly" build -q --locked --release
@@ -74,10 +74,10 @@ measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
     socket=$(($(size_of RESOURCES) / 39))
     # A command has the status of its last substitution, so each name needs its own.
     for name in client::run::POOL spawn::BUFFERS new::POOL; do sockets=$(($(size_of $name) + sockets)); done
-    echo "| $1 | $flash | $ram | $((connections / 4 + socket)) | $((sockets / 32 + socket)) |"
-    ((flash <= $3 && ram <= $4)) || fail "the limits are $3 bytes of flash and $4 bytes of RAM"
+    ../../tools/scripts/ceiling "gateway firmware, $1" flash "$flash"
+    ../../tools/scripts/ceiling "gateway firmware, $1" RAM "$ram"
+    echo "That static RAM has $((connections / 4 + socket)) bytes for each connection, and $((sockets / 32 + socket)) for each socket."
 }
 
-printf '%s\n' '| Image | Flash | Static RAM | RAM for each connection | RAM for each socket |' '|---|---|---|---|---|'
-measure Plaintext "$without_tls; $without_sasl" 132833 128448
-measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 231552 214848
+measure plaintext "$without_tls; $without_sasl"
+measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//'

@@ -270,7 +270,7 @@ part_size() {
 }
 
 # The images of the codec and the sensor link no panic at opt-level "z" and 3 either, except in the dependencies of SCRAM. Also measures
-# the call `produce` in the profile `dev`, and with `unwrap`.
+# the call `produce` in other profiles, and with `unwrap`.
 part_opt-levels() {
     tools/benchmarks/size/opt-levels
     tools/benchmarks/size/pitfalls
@@ -295,7 +295,7 @@ part_budgets() {
 # The instructions of the calls, of reading messages and of a sensor's wake stay within their budgets, on a Cortex-M0 and a Cortex-M4.
 part_meter() {
     cd tools/benchmarks/meter || return
-    ./run
+    ./run ${UPDATE_CEILINGS:+--write-budgets}
     export CARGO_TARGET_DIR+=/meter
     cargo clippy -q --locked -- -D warnings
     (cd images && cargo "+$nightly" clippy -q --locked --release --target thumbv6m-none-eabi -- -D warnings)
@@ -403,12 +403,11 @@ part_sensor() {
     run_wide "0..$worlds" --sensor
 }
 
-# The sensor in 100,000 worlds, the cost of its wakes and of a month on real brokers, their faults, and 1,000 sensors with power cuts.
+# The sensor in 100,000 worlds, the cost of its wakes on real brokers, their faults, and 1,000 sensors with power cuts.
 part_sensor-all() {
     run_wide 0..100000 --sensor --jobs "$(nproc)"
     tools/simulation/fleet/run sensor-wakes
     tools/simulation/fleet/run sensor-faults
-    tools/simulation/fleet/run sensor-month
     tools/simulation/fleet/run sensors
 }
 

@@ -4,6 +4,7 @@
 declare -A group_texts=(
     [default]='what ./check.sh runs without arguments'
     [ci]='what .ci/run adds to the tests'
+    [ceilings]='the parts that have ceilings of flash or RAM'
     [all]='all parts but the long trials, the benchmarks, coverage, and the checks for a release'
     [push]='the jobs of the workflow for each push'
     [weekly]='the jobs of the weekly workflow'

@@ -23,7 +23,7 @@ const USAGE: &str = "Usage: run [--m4] [--profile] [PART_OF_NAME]..., or run --w
 /// The file with the table of an earlier run.
 const BUDGETS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/budgets.txt");
 /// The fraction by which a figure may exceed its budget.
-const TOLERANCE: f64 = 0.03;
+const TOLERANCE: f64 = 0.02;
 
 /// What the meter does with the figures, besides printing them.
 #[derive(Clone, Copy, PartialEq)]
