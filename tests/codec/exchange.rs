@@ -28,16 +28,16 @@ fn request<'a, M: Message<'a>>(version: i16, id: i32, message: &M) -> Vec<u8> {
 }
 
 /// A captured frame.
-struct Captured {
-    is_request: bool,
-    api_key: i64,
-    version: i64,
-    correlation_id: i64,
-    bytes: Vec<u8>,
+pub(crate) struct Captured {
+    pub(crate) is_request: bool,
+    pub(crate) api_key: i64,
+    pub(crate) version: i64,
+    pub(crate) correlation_id: i64,
+    pub(crate) bytes: Vec<u8>,
 }
 
 /// Returns the captured frames of each connection.
-fn connections() -> Vec<Vec<Captured>> {
+pub(crate) fn connections() -> Vec<Vec<Captured>> {
     let path = format!("{}/tests/data/captures.jsonl", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).unwrap();
     let mut connections = BTreeMap::<_, Vec<_>>::new();
