@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 static uint64_t memory[(KAFKA_SENSOR_STATE_SIZE + 512) / 8];
-static uint64_t subscription[(KAFKA_SENSOR_SUBSCRIPTION_SIZE + 256) / 8];
+static uint64_t subscription[(KAFKA_SENSOR_SUBSCRIPTION_SIZE + 2048) / 8];
 
 static int check(int result) {
     if (result < 0) {
