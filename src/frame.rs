@@ -1,8 +1,9 @@
 //! Encodes and decodes frames. A frame is a header and a message. On the wire, its size in four bytes
 //! precedes it.
 //!
-//! [`next`] removes a frame from the start of a buffer. [`decode_request`](decode_request_with) and [`decode_response`]
-//! split a frame into header and body. [`encode_request`] and [`encode_response`] write a frame.
+//! [`next`] removes a frame from the start of a buffer. [`decode_request_with`] and [`decode_response`] split a frame into header
+//! and body. With the feature `registry`, `decode_request` does so for any API, as the example below shows. [`encode_request`] and
+//! [`encode_response`] write a frame.
 //!
 //! For frames that are larger than any buffer, [`FrameDecoder`] reads responses, [`RequestDecoder`] reads requests, and
 //! [`Parts`] writes both.

@@ -28,7 +28,7 @@ pub async fn send(mut link: Link<'_>, readings: &Readings) -> ! {
     let writer = &mut PartitionWriter::for_key(TOPIC, DEVICE.as_bytes(), &mut buffer);
     loop {
         fill(writer, readings).await;
-        failures += 1;
+        failures += 1; // This attempt counts as failed until a batch gets through.
         let _: Result<(), Logged> = async {
             let leader = link.connect(None).await?.find_leader_for(writer).await?;
             let mut kafka = link.connect(Some(&leader)).await?;
