@@ -1,4 +1,5 @@
 //! The manual's tap reads the frames of real clients from only their first bytes.
+#![cfg(all(feature = "names", feature = "registry"))]
 
 #[allow(unreachable_pub, reason = "the manual shows it as part of a library")]
 mod program;
