@@ -2,8 +2,8 @@
 //!
 //!     cargo run --example read_records --all-features -- BROKER TOPIC [OFFSET [COUNT]]
 //!
-//! It starts at OFFSET, 0 unless given, and ends after COUNT records, 1 unless given. It receives whole responses, since the call
-//! `fetch` cannot decompress Snappy and Zstandard.
+//! It starts at OFFSET, 0 unless given, and ends after COUNT records, 1 unless given. It sends Fetch requests of its own, and
+//! receives each response whole. For one partition, the call `fetch` does that in less memory.
 
 mod leader;
 
