@@ -1,7 +1,9 @@
 //! Brokers accept the requests that constructors return, without changes.
 
+use super::group::join;
 use super::topic::{Topic, check, connect_to_coordinator, patiently};
 use super::{brokers, connect, environment};
+use kafka_codec::Records;
 use kafka_codec::api::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 use kafka_codec::api::consumer_group_heartbeat::{
     ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse,
@@ -18,7 +20,7 @@ use kafka_codec::api::delete_topics::{
 };
 use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic};
 use kafka_codec::api::init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};
-use kafka_codec::api::join_group::{JoinGroupRequest, JoinGroupRequestProtocol, JoinGroupResponse};
+use kafka_codec::api::join_group::{JoinGroupRequest, JoinGroupRequestProtocol};
 use kafka_codec::api::list_offsets::{
     ListOffsetsPartition, ListOffsetsRequest, ListOffsetsResponse, ListOffsetsTopic,
 };
@@ -29,7 +31,6 @@ use kafka_codec::api::produce::{
     PartitionProduceData, ProduceRequest, ProduceResponse, TopicProduceData,
 };
 use kafka_codec::record::{BatchOptions, PartitionReader, Record, encode_batch};
-use kafka_codec::{ErrorCode, Records};
 
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
@@ -140,17 +141,7 @@ fn members_join_groups() {
     let mut kafka = connect_to_coordinator(0, "constructors");
     let protocols = [JoinGroupRequestProtocol { name: "range", ..Default::default() }];
     let request = JoinGroupRequest::new("constructors", (&protocols).into());
-    // The coordinator needs a moment to load the group, and then assigns a member id (KIP-394).
-    let member_id = patiently(|| {
-        let response: JoinGroupResponse<'_> = kafka.call(&request).expect("is answered");
-        match ErrorCode::from_code(response.error_code) {
-            ErrorCode::MemberIdRequired => Ok(response.member_id.to_string()),
-            error => Err(error.code()),
-        }
-    });
-    let request = JoinGroupRequest { member_id: &member_id, ..request };
-    let response: JoinGroupResponse<'_> = kafka.call(&request).expect("is answered");
-    assert_eq!((response.error_code, response.leader), (0, &*member_id));
+    join(&mut kafka, request).expect("joins");
 
     let groups = [OffsetFetchRequestGroup::all("constructors")];
     let request = OffsetFetchRequest { groups: (&groups).into(), ..Default::default() };

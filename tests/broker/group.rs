@@ -1,6 +1,6 @@
 //! Topics, offsets and a consumer group of the classic protocol.
 
-use super::topic::{Topic, check, connect_to_coordinator, patiently};
+use super::topic::{Topic, check, connect_to_coordinator, patiently, wait_until};
 use super::{Kafka, environment};
 use kafka_codec::api::consumer_group_heartbeat::{
     ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse,
@@ -23,6 +23,7 @@ use kafka_codec::api::sync_group::{
 };
 use kafka_codec::record::Record;
 use kafka_codec::{ErrorCode, Uuid};
+use std::sync::LazyLock;
 
 const TOPIC: &str = "group-topic";
 const GROUP: &str = "group";
@@ -38,7 +39,7 @@ fn a_group_commits_offsets_of_a_topic() {
     let topic_id = topic.id;
 
     let mut kafka = connect_to_coordinator(0, GROUP);
-    let (member_id, generation) = join(&mut kafka, GROUP, 10_000);
+    let (member_id, generation) = join(&mut kafka, join_request(GROUP)).expect("joins");
     sync(&mut kafka, &member_id, generation);
     heartbeat(&mut kafka, GROUP, &member_id, generation).expect("is a member");
     commit(&mut kafka, topic_id, &member_id, generation);
@@ -47,23 +48,46 @@ fn a_group_commits_offsets_of_a_topic() {
     let gone = heartbeat(&mut kafka, GROUP, &member_id, generation);
     assert_eq!(gone, Err(ErrorCode::UnknownMemberId.code()));
 
-    delete(&mut kafka);
+    delete(&mut kafka, TOPIC);
+}
+
+/// When any topic is deleted, Kafka 3 drops the groups that have neither members nor offsets, and
+/// with them the member ids that it has only promised.
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn a_member_joins_although_a_topic_is_deleted_meanwhile() {
+    let mut kafka = connect_to_coordinator(0, "interrupted");
+    let request = join_request("interrupted");
+    let promised = patiently(|| {
+        let response = kafka.call(&request).expect("is answered");
+        match ErrorCode::from_code(response.error_code) {
+            ErrorCode::MemberIdRequired => Ok(response.member_id.to_string()),
+            error => Err(error.code()),
+        }
+    });
+    delete(&mut kafka, &Topic::create("interrupting", &[1], &[]).name);
+    // A broker that knows a later topic has acted on the deletion.
+    for broker in [1, 2] {
+        Topic::create(&format!("after-deletion-{broker}"), &[broker], &[]);
+    }
+    let request = JoinGroupRequest { member_id: &promised, ..request };
+    let (member_id, _) = join(&mut kafka, request).expect("joins");
+    let is_forgotten = environment("KAFKA_CODEC_VERSION").starts_with("3.");
+    assert_eq!(member_id != promised, is_forgotten);
 }
 
 /// This is why the field has a preset.
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
-#[should_panic = "UNKNOWN_MEMBER_ID (25)"]
 fn members_without_a_rebalance_timeout_are_removed_at_once() {
     let group = "no-timeout";
     let mut kafka = connect_to_coordinator(0, group);
-    let default =
+    let rebalance_timeout_ms =
         <JoinGroupRequest<'_> as kafka_codec::define::FieldType<'_>>::DEFAULT.rebalance_timeout_ms;
-    let (member_id, generation) = join(&mut kafka, group, default);
-    let still_there = ErrorCode::RequestTimedOut.code();
-    patiently(|| {
-        heartbeat(&mut kafka, group, &member_id, generation).and(Err::<(), _>(still_there))
-    });
+    let request = JoinGroupRequest { rebalance_timeout_ms, ..join_request(group) };
+    let (member_id, generation) = join(&mut kafka, request).expect("joins");
+    let gone = Err(ErrorCode::UnknownMemberId.code());
+    wait_until(|| heartbeat(&mut kafka, group, &member_id, generation) == gone);
 }
 
 #[test]
@@ -108,31 +132,38 @@ fn consumers_join_with_fields_that_are_not_their_defaults() {
     }
 }
 
-fn join(kafka: &mut Kafka, group_id: &str, rebalance_timeout_ms: i32) -> (String, i32) {
-    let protocols =
-        [JoinGroupRequestProtocol { name: "range", metadata: b"any", ..Default::default() }];
-    let mut member_id = String::new();
+/// Returns the request of a new member, with the presets of [`JoinGroupRequest::new`].
+pub(super) fn join_request(group_id: &str) -> JoinGroupRequest<'_> {
+    static PROTOCOLS: LazyLock<[JoinGroupRequestProtocol<'static>; 1]> = LazyLock::new(|| {
+        [JoinGroupRequestProtocol { name: "range", metadata: b"any", ..Default::default() }]
+    });
+    JoinGroupRequest::new(group_id, (&*PROTOCOLS).into())
+}
+
+/// Joins a group as its only member, and repeats the request where a consumer would. Returns the
+/// member id and the generation, or the coordinator's refusal.
+pub(super) fn join(
+    kafka: &mut Kafka,
+    request: JoinGroupRequest<'_>,
+) -> Result<(String, i32), ErrorCode> {
+    let again = ErrorCode::CoordinatorLoadInProgress.code();
+    let mut member_id = request.member_id.to_string();
     patiently(|| {
-        let request = JoinGroupRequest {
-            group_id,
-            session_timeout_ms: 10_000,
-            rebalance_timeout_ms,
-            member_id: &member_id,
-            protocol_type: "consumer",
-            protocols: (&protocols).into(),
-            ..Default::default()
-        };
+        let request = JoinGroupRequest { member_id: &member_id, ..request };
         let response: JoinGroupResponse<'_> = kafka.call(&request).expect("is answered");
-        let (code, generation) = (response.error_code, response.generation_id);
-        let (leader, given) = (response.leader.to_string(), response.member_id.to_string());
-        if code == ErrorCode::MemberIdRequired.code() {
-            // Joins again with the assigned member id (KIP-394).
-            member_id = given;
-            return Err(ErrorCode::CoordinatorLoadInProgress.code());
-        }
-        check(code)?;
-        assert_eq!((&leader, response.members.len()), (&given, 1));
-        Ok((given, generation))
+        member_id = match ErrorCode::from_code(response.error_code) {
+            ErrorCode::None => {
+                assert_eq!((response.leader, response.members.len()), (response.member_id, 1));
+                return Ok(Ok((response.member_id.to_string(), response.generation_id)));
+            }
+            // The coordinator assigns the id for the next attempt (KIP-394).
+            ErrorCode::MemberIdRequired => response.member_id.to_string(),
+            // The coordinator has forgotten that id, so the member asks for another.
+            ErrorCode::UnknownMemberId => String::new(),
+            error if error.is_retriable() => return Err(error.code()),
+            error => return Ok(Err(error)),
+        };
+        Err(again)
     })
 }
 
@@ -217,11 +248,11 @@ fn leave(kafka: &mut Kafka, member_id: &str) {
     assert_eq!((response.error_code, member), (0, Some((member_id, 0))));
 }
 
-fn delete(kafka: &mut Kafka) {
-    let topics = [DeleteTopicState { name: Some(TOPIC), ..Default::default() }];
+fn delete(kafka: &mut Kafka, name: &str) {
+    let topics = [DeleteTopicState { name: Some(name), ..Default::default() }];
     let request =
         DeleteTopicsRequest { topics: (&topics).into(), timeout_ms: 10_000, ..Default::default() };
     let response: DeleteTopicsResponse<'_> = kafka.call(&request).expect("is answered");
     let deleted = response.responses.get(0).map(|topic| (topic.name, topic.error_code));
-    assert_eq!(deleted, Some((Some(TOPIC), 0)));
+    assert_eq!(deleted, Some((Some(name), 0)));
 }

@@ -1,7 +1,8 @@
 //! The defaults that keep records from consumers.
 
-use crate::topic::{Topic, Transaction, check, connect_to_coordinator, patiently};
-use kafka_codec::api::{end_txn::*, fetch::*, join_group::*, list_offsets::*, sync_group::*};
+use crate::group::{join, join_request};
+use crate::topic::{Topic, Transaction, connect_to_coordinator};
+use kafka_codec::api::{end_txn::*, fetch::*, list_offsets::*, sync_group::*};
 use kafka_codec::record::Record;
 use kafka_codec::{Array, ErrorCode, compose};
 
@@ -83,23 +84,16 @@ fn end_txn_aborts() {
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn a_member_needs_its_session_timeout_and_its_protocol() {
-    let protocols = [JoinGroupRequestProtocol { name: "range", ..Default::default() }];
-    let right = JoinGroupRequest::new("patient", Array::Items(&protocols));
-    let [mut joining, mut kafka] = [(); 2].map(|()| connect_to_coordinator(0, "patient"));
-    let mut join = |request: JoinGroupRequest<'_>| {
-        let member_id = joining.call(&request).unwrap().member_id.to_owned();
-        let response =
-            joining.call(&JoinGroupRequest { member_id: &member_id, ..request }).unwrap();
-        check(response.error_code).map(|()| (member_id, response.generation_id))
-    };
-    let (member_id, generation_id) = patiently(|| join(right));
+    let right = join_request("patient");
+    let mut kafka = connect_to_coordinator(0, "patient");
+    let (member_id, generation_id) = join(&mut kafka, right).unwrap();
+    let requests = [without!(right, session_timeout_ms), without!(right, protocol_type)];
     assert_eq!(
-        join(without!(right, session_timeout_ms)),
-        Err(ErrorCode::InvalidSessionTimeout.code())
+        requests.map(|request| join(&mut kafka, request)),
+        [Err(ErrorCode::InvalidSessionTimeout), Err(ErrorCode::InconsistentGroupProtocol)]
     );
-    let inconsistent = ErrorCode::InconsistentGroupProtocol.code();
-    assert_eq!(join(without!(right, protocol_type)), Err(inconsistent));
 
+    let inconsistent = ErrorCode::InconsistentGroupProtocol.code();
     let sync = SyncGroupRequest {
         group_id: "patient",
         generation_id,
