@@ -39,7 +39,7 @@ fn main() -> io::Result<()> {
         .replace(r#""localhost:9092""#, "broker");
     fs::write(Path::new(&directory).join("readme.rs"), program)?;
 
-    let len = word_after(&page, "give each buffer at least ").expect("the tutorial names the size");
+    let len = word_after(&page, "each need at least ").expect("the tutorial names the size");
     fs::write(Path::new(&directory).join("login_buffer_len.rs"), len)
 }
 
