@@ -21,9 +21,9 @@ use kafka_codec::api::offset_fetch::{
 use kafka_codec::api::sync_group::{
     SyncGroupRequest, SyncGroupRequestAssignment, SyncGroupResponse,
 };
+use kafka_codec::define::FieldType;
 use kafka_codec::record::Record;
 use kafka_codec::{ErrorCode, Uuid};
-use std::sync::LazyLock;
 
 const TOPIC: &str = "group-topic";
 const GROUP: &str = "group";
@@ -51,8 +51,8 @@ fn a_group_commits_offsets_of_a_topic() {
     delete(&mut kafka, TOPIC);
 }
 
-/// When any topic is deleted, Kafka 3 drops the groups that have neither members nor offsets, and
-/// with them the member ids that it has only promised.
+/// Kafka 3 drops all groups without members or offsets whenever a topic is deleted. So it forgets
+/// a member that has been given its id, but has not yet joined with it.
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn a_member_joins_although_a_topic_is_deleted_meanwhile() {
@@ -82,8 +82,7 @@ fn a_member_joins_although_a_topic_is_deleted_meanwhile() {
 fn members_without_a_rebalance_timeout_are_removed_at_once() {
     let group = "no-timeout";
     let mut kafka = connect_to_coordinator(0, group);
-    let rebalance_timeout_ms =
-        <JoinGroupRequest<'_> as kafka_codec::define::FieldType<'_>>::DEFAULT.rebalance_timeout_ms;
+    let rebalance_timeout_ms = JoinGroupRequest::DEFAULT.rebalance_timeout_ms;
     let request = JoinGroupRequest { rebalance_timeout_ms, ..join_request(group) };
     let (member_id, generation) = join(&mut kafka, request).expect("joins");
     let gone = Err(ErrorCode::UnknownMemberId.code());
@@ -134,10 +133,9 @@ fn consumers_join_with_fields_that_are_not_their_defaults() {
 
 /// Returns the request of a new member, with the presets of [`JoinGroupRequest::new`].
 pub(super) fn join_request(group_id: &str) -> JoinGroupRequest<'_> {
-    static PROTOCOLS: LazyLock<[JoinGroupRequestProtocol<'static>; 1]> = LazyLock::new(|| {
-        [JoinGroupRequestProtocol { name: "range", metadata: b"any", ..Default::default() }]
-    });
-    JoinGroupRequest::new(group_id, (&*PROTOCOLS).into())
+    const PROTOCOLS: &[JoinGroupRequestProtocol<'_>] =
+        &[JoinGroupRequestProtocol { name: "range", metadata: b"any", ..FieldType::DEFAULT }];
+    JoinGroupRequest::new(group_id, PROTOCOLS.into())
 }
 
 /// Joins a group as its only member, and repeats the request where a consumer would. Returns the
@@ -146,7 +144,6 @@ pub(super) fn join(
     kafka: &mut Kafka,
     request: JoinGroupRequest<'_>,
 ) -> Result<(String, i32), ErrorCode> {
-    let again = ErrorCode::CoordinatorLoadInProgress.code();
     let mut member_id = request.member_id.to_string();
     patiently(|| {
         let request = JoinGroupRequest { member_id: &member_id, ..request };
@@ -163,7 +160,8 @@ pub(super) fn join(
             error if error.is_retriable() => return Err(error.code()),
             error => return Ok(Err(error)),
         };
-        Err(again)
+        // Any retriable error makes `patiently` try again, with the new id.
+        Err(ErrorCode::CoordinatorLoadInProgress.code())
     })
 }
 
