@@ -26,7 +26,7 @@ body:
     attributes:
       label: Versions
       description: Of kafka-edge and the brokers.
-      placeholder: kafka-edge 0.3.0, Kafka 4.4.0
+      placeholder: kafka-edge 0.4.0, Kafka 4.4.0
     validations:
       required: true
   - type: input

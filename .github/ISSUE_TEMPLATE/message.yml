@@ -29,7 +29,7 @@ body:
     attributes:
       label: Versions
       description: Of this crate and of the broker or client at the other end.
-      placeholder: kafka-codec 0.3.0, Kafka 4.4.0
+      placeholder: kafka-codec 0.4.0, Kafka 4.4.0
     validations:
       required: true
   - type: input
