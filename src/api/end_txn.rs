@@ -7,10 +7,17 @@ mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Tells the transaction coordinator to finish the running transaction. In version 5, this
-        /// always raises the producer epoch (KIP-890).
+        /// Tells the transaction coordinator to finish the running transaction.
+        ///
+        /// Version 5, which `call` and `send` choose from Kafka 4.0 on, always raises the producer epoch
+        /// (KIP-890). So take the producer id and epoch for the next transaction from the response,
+        /// unless they are -1, and begin its sequence numbers at 0. With the old epoch, that
+        /// transaction fails with PRODUCER_FENCED.
+        ///
+        /// The struct has no `Default`, which would abort the transaction. Write it with `compose!`.
         #[api(26, Request, response = super::EndTxnResponse, versions = 0..=5, flexible = 3..)]
         #[listeners(broker)]
+        #[has_default(false)]
         pub struct EndTxnRequest<'a> {
             /// Transactional id whose transaction ends.
             pub transactional_id: &'a str = since(0).entity(Entity::TransactionalId),
@@ -18,7 +25,7 @@ mod request {
             pub producer_id: i64 = since(0).entity(Entity::ProducerId),
             /// Epoch of this producer id.
             pub producer_epoch: i16 = since(0),
-            /// True to commit the transaction; false, the default, to abort it.
+            /// True to commit the transaction; false to abort it.
             pub committed: bool = since(0),
         }
     }
@@ -28,8 +35,8 @@ mod response {
     use crate::define::prelude::*;
 
     message! {
-        /// Result of the commit or abort. Version 5 returns the producer id and epoch for the next
-        /// transaction (KIP-890).
+        /// Result of the commit or abort. Version 5 returns the producer id and epoch that the next
+        /// transaction has to use (KIP-890).
         #[api(26, Response, versions = 0..=5, flexible = 3..)]
         pub struct EndTxnResponse<'a> {
             /// Delay because the client exceeded a quota, in milliseconds; 0 for none.

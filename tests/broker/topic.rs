@@ -290,13 +290,10 @@ impl Transaction {
     /// Ends the transaction, and waits for the marker in the log.
     pub(super) fn end(mut self, topic: &mut Topic, committed: bool) {
         let end = topic.end();
-        let request = EndTxnRequest {
-            transactional_id: &self.id,
-            producer_id: self.options.producer_id,
-            producer_epoch: self.options.producer_epoch,
-            committed,
-            ..Default::default()
-        };
+        let BatchOptions { producer_id, producer_epoch, .. } = self.options;
+        let transactional_id = self.id.as_str();
+        let request =
+            compose!(EndTxnRequest { transactional_id, producer_id, producer_epoch, committed });
         let response: EndTxnResponse<'_> = self.coordinator.call(&request).expect("is answered");
         assert_eq!(response.error_code, 0);
         wait_until(|| topic.end() > end);

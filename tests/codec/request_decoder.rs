@@ -91,7 +91,11 @@ fn pieces(stream: &[u8], size: usize) -> Vec<Result<Seen>> {
     seen
 }
 
-fn encoded<R: Request<'static>>(version: i16, id: i32, client_id: Option<&str>) -> Vec<u8> {
+fn encoded<R: Request<'static> + Default>(
+    version: i16,
+    id: i32,
+    client_id: Option<&str>,
+) -> Vec<u8> {
     let header = RequestHeader::of(&R::SCHEMA, version, id, client_id);
     let mut buffer = [0; 500];
     frame::encode_request(&header, &R::default(), &mut buffer).expect("fits").to_vec()

@@ -3,6 +3,7 @@
 use crate::group::{join, join_request};
 use crate::topic::{Topic, Transaction, connect_to_coordinator};
 use kafka_codec::api::{end_txn::*, fetch::*, list_offsets::*, sync_group::*};
+use kafka_codec::define::FieldType;
 use kafka_codec::record::Record;
 use kafka_codec::{Array, ErrorCode, compose};
 
@@ -71,7 +72,7 @@ fn only_the_presets_stop_at_an_open_transaction() {
 fn end_txn_aborts() {
     let mut topic = Topic::create("uncommitted", &[1], &[]);
     let transaction = Transaction::begin("uncommitted", &mut topic, &[Record::default()]);
-    transaction.end(&mut topic, EndTxnRequest::default().committed);
+    transaction.end(&mut topic, EndTxnRequest::DEFAULT.committed);
     let topics =
         [compose!(FetchTopic { topic: "uncommitted", partitions: [FetchPartition::new(0, 0)] })];
     let request = compose!(FetchRequest { max_wait_ms: 5_000, min_bytes: 1, topics });

@@ -10,6 +10,7 @@ use kafka_codec::api::find_coordinator::{
 use kafka_codec::api::heartbeat::HeartbeatRequest;
 use kafka_codec::api::init_producer_id::InitProducerIdRequest;
 use kafka_codec::api::offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup};
+use kafka_codec::define::FieldType;
 use kafka_codec::{ErrorCode, Event, Mode};
 
 /// The types of coordinators, and Kafka's errors for their keys.
@@ -33,7 +34,7 @@ fn refusal(gateway: Gateway<'_>, request: &[u8], chunk: usize) -> Option<StopRea
 fn a_client_cannot_end_the_transactions_of_other_producers() {
     let requests = |id| {
         let fence = InitProducerIdRequest::transactional(id, 60_000);
-        let abort = EndTxnRequest { transactional_id: id, committed: false, ..Default::default() };
+        let abort = EndTxnRequest { transactional_id: id, committed: false, ..FieldType::PRESET };
         let write = ProduceRequest { transactional_id: Some(id), ..Default::default() };
         [encode(0, 0, &fence), encode(5, 0, &fence), encode(5, 0, &abort), encode(12, 0, &write)]
     };

@@ -37,7 +37,7 @@ fn with_buffer<T>(with: impl FnOnce(&mut [u8]) -> T) -> T {
 fn typed<B: Message<'static>>() -> Result<()> {
     let (version, input) = (size::version(), size::input());
     let (body, rest) = B::decode_prefix(mode(), version, input)?;
-    black_box((rest, body == B::decode_with_mode(mode(), version, input)?, B::default()));
+    black_box((rest, body == B::decode_with_mode(mode(), version, input)?, B::PRESET));
     let body = black_box(body);
     black_box(body.encoded_len(version)?);
     black_box(with_buffer(|buffer| body.encode(version, buffer))?);
