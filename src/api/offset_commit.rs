@@ -23,8 +23,9 @@ mod request {
             /// Name of a static member (`group.instance.id`, KIP-345); null for a dynamic member.
             pub group_instance_id: Option<&'a str> = since(7).nullable_since(7).default(None),
             /// Time to keep the offsets, in milliseconds; -1 for the broker's setting. Only in
-            /// versions 2 to 4 (KIP-211).
-            pub retention_time_ms: i64 = versions(2, 4).default(-1).ignorable(),
+            /// versions 2 to 4 (KIP-211), so `call` and `send` choose one of those for any other value.
+            // Kafka's schema calls this ignorable, but a broker that does not get it deletes the offsets early.
+            pub retention_time_ms: i64 = versions(2, 4).default(-1),
             /// Offsets to commit, by topic.
             pub topics: Array<'a, OffsetCommitRequestTopic<'a>> = since(0),
         }

@@ -191,6 +191,11 @@ pub(crate) const INTENDED: &[Intended] = &[
         facts: &[("RequestHeader.client_id", "ignorable", "false", "true")],
     },
     Intended {
+        releases: &[(3, 9), (4, 4)],
+        reason: "a newer version would drop the time, and the broker would delete the offsets early",
+        facts: &[("OffsetCommitRequest.retention_time_ms", "ignorable", "true", "false")],
+    },
+    Intended {
         releases: &[(3, 9)],
         reason: "the structure of the renamed field",
         facts: &[(
