@@ -95,7 +95,9 @@ impl<'w, 'b> Writing<'w, 'b> {
     ) -> Option<(&mut Writer<'b>, Context, FieldId)> {
         let next = self.advance::<V>()?;
         if !next.is_there {
-            if !is_default(next.row) {
+            // `is_default` can run the program's iterator or closure, which an ignorable field does not need.
+            let is_dropped = next.row.is_ignorable() && !V::is_in(self.cx, next.row.versions());
+            if !is_dropped && !is_default(next.row) {
                 self.absent::<V>(&next);
             }
             return None;

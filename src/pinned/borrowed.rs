@@ -158,7 +158,7 @@ where
     }
 
     #[inline(always)]
-    fn __is_default(&self, _: &FieldSchema) -> bool {
+    fn __is_default(&mut self, _: &FieldSchema) -> bool {
         self.0.is_empty()
     }
 }

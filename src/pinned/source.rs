@@ -20,9 +20,9 @@ use heapless::vec::{VecInner, VecStorage};
 /// | `&str` | [`StrBytes`] |
 /// | `Option` | [`Nullable`], around any of the above |
 ///
-/// The sources in the table never count as the default of a field, even if they are empty. If the version lacks
-/// the field, they are not run, and encoding fails with [`NotInVersion`](crate::ErrorKind::NotInVersion) unless the
-/// field is ignorable. Only a `Nullable` around a plain value counts as the default if that value does.
+/// If the version lacks a field that is not ignorable, encoding fails with [`NotInVersion`](crate::ErrorKind::NotInVersion) unless
+/// the source is the field's default. An array without elements counts as an empty [`Array`], however it is given, and a `Nullable`
+/// counts as its content. The other sources in the table never count as the default, even if they are empty.
 ///
 /// A reference to a `heapless::String` or a `heapless::Vec<u8>` counts as its `&str` or `&[u8]`. The fields of `compose!` take
 /// [further references](crate::compose!#heapless-containers-and-slices).
@@ -47,10 +47,11 @@ pub trait Source<T, V: VersionSet>: SourceOf<T> {
         }
     }
 
-    /// Returns `true` if the value is known to be the default of the field `row`.
+    /// Returns `true` if the value is known to be the default of the field `row`. This may use the source up, unless it suits a
+    /// tagged field.
     #[doc(hidden)]
     #[inline(always)]
-    fn __is_default(&self, _row: &FieldSchema) -> bool {
+    fn __is_default(&mut self, _row: &FieldSchema) -> bool {
         false
     }
 }
@@ -85,7 +86,7 @@ macro_rules! values { ($($value:ty),*) => { $(
         }
 
         #[inline(always)]
-        fn __is_default(&self, row: &FieldSchema) -> bool {
+        fn __is_default(&mut self, row: &FieldSchema) -> bool {
             T::is_default(self, row)
         }
     }
@@ -105,7 +106,7 @@ macro_rules! containers { ($($container:ty, $storage:path => $value:ty;)*) => { 
         }
 
         #[inline(always)]
-        fn __is_default(&self, row: &FieldSchema) -> bool {
+        fn __is_default(&mut self, row: &FieldSchema) -> bool {
             let value: $value = self;
             value.is_default(row)
         }
@@ -125,6 +126,11 @@ impl<T, X: Source<T, V>, V: VersionSet, const N: usize> Source<Array<'_, T>, V> 
         for element in self {
             element.write_value(writer, cx.element(), field);
         }
+    }
+
+    #[inline(always)]
+    fn __is_default(&mut self, _: &FieldSchema) -> bool {
+        N == 0
     }
 }
 
@@ -151,11 +157,17 @@ impl<T, I: Iterator<Item: Source<T, V>>, V: VersionSet> Source<Array<'_, T>, V> 
         });
         Source::<Array<'_, T>, V>::write_value(&mut array, writer, cx, field);
     }
+
+    #[inline(always)]
+    fn __is_default(&mut self, _: &FieldSchema) -> bool {
+        self.0.next().is_none()
+    }
 }
 
 /// Returns an array whose elements `fill` pushes while the message is encoded.
 ///
-/// Unlike those of an iterator, each element can borrow state that changes between elements.
+/// Unlike those of an iterator, each element can borrow state that changes between elements. If the version lacks the field, `fill`
+/// may still be called, to find out whether an element would be lost.
 ///
 /// ```
 /// use kafka_codec::api::delete_groups::DeleteGroupsRequest;
@@ -191,30 +203,51 @@ impl<T, V: VersionSet, F: FnMut(&mut ArrayWriter<'_, '_, T, V>)> Source<Array<'_
     fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
         writer.deferred(Extent::array(0), cx, field, |writer| {
             let first_gap = V::HAS_GAPS.then(|| writer.gap_count());
-            let mut array = ArrayWriter { writer, cx, field, count: 0, types: PhantomData };
-            (self.0)(&mut array);
+            let output = Some(Output { writer, cx, field });
+            let count = ArrayWriter::count(output, &mut self.0);
             if let Some(first) = first_gap {
-                array.writer.move_gaps(first, array.count, cx);
+                writer.move_gaps(first, count, cx);
             }
-            array.count
+            count
         });
+    }
+
+    #[inline(always)]
+    fn __is_default(&mut self, _: &FieldSchema) -> bool {
+        ArrayWriter::count(None, &mut self.0) == 0
     }
 }
 
 /// Writes the elements of an array for [`from_fn`].
 pub struct ArrayWriter<'w, 'b, T, V> {
-    writer: &'w mut Writer<'b>,
-    cx: Context,
-    field: FieldId,
+    /// `None` if the version lacks the array, whose elements are then only counted.
+    output: Option<Output<'w, 'b>>,
     count: usize,
     types: PhantomData<(T, V)>,
 }
 
-impl<T, V: VersionSet> ArrayWriter<'_, '_, T, V> {
+/// The place of an array in a message.
+struct Output<'w, 'b> {
+    writer: &'w mut Writer<'b>,
+    cx: Context,
+    field: FieldId,
+}
+
+impl<'w, 'b, T, V: VersionSet> ArrayWriter<'w, 'b, T, V> {
+    /// Lets `fill` push its elements to `output`, and returns their number.
+    #[inline(always)]
+    fn count(output: Option<Output<'w, 'b>>, fill: &mut impl FnMut(&mut Self)) -> usize {
+        let mut array = Self { output, count: 0, types: PhantomData };
+        fill(&mut array);
+        array.count
+    }
+
     /// Writes an element. If that fails, [`Pinned::encode`](super::Pinned::encode) returns the error.
     #[inline(always)]
     pub fn push(&mut self, mut element: impl Source<T, V>) {
-        element.write_value(self.writer, V::narrow(self.cx).element(), self.field);
+        if let Some(Output { writer, cx, field }) = &mut self.output {
+            element.write_value(writer, V::narrow(*cx).element(), *field);
+        }
         self.count += 1;
     }
 }
@@ -311,8 +344,8 @@ impl<'a, T: FieldType<'a>, X: Source<T, V>, V: VersionSet> Source<Option<T>, V> 
     }
 
     #[inline(always)]
-    fn __is_default(&self, row: &FieldSchema) -> bool {
-        match &self.0 {
+    fn __is_default(&mut self, row: &FieldSchema) -> bool {
+        match &mut self.0 {
             Some(source) => !row.default().is_null() && source.__is_default(row),
             None => row.default().is_null(),
         }

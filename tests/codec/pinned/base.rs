@@ -4,12 +4,14 @@
 mod redirect;
 
 use super::written;
-use kafka_codec::api::fetch::FetchRequest;
+use kafka_codec::api::fetch::{FetchRequest, ForgottenTopic};
 use kafka_codec::api::metadata::{MetadataResponse, MetadataResponseBroker, MetadataResponseTopic};
 use kafka_codec::api::produce::{ProduceRequest, TopicProduceData};
 use kafka_codec::frame::{self, ResponseHeader};
-use kafka_codec::pinned::from_iter;
-use kafka_codec::{Array, Message, Pinned, TaggedField, TaggedFields, arbitrary, compose};
+use kafka_codec::pinned::{from_fn, from_iter};
+use kafka_codec::{
+    Array, ErrorKind, Message, Pinned, TaggedField, TaggedFields, arbitrary, compose,
+};
 
 const UNKNOWN: TaggedFields<'_> = TaggedFields::Items(&[TaggedField { tag: 77, data: b"new" }]);
 
@@ -57,6 +59,40 @@ fn a_tagged_field_is_kept_replaced_or_removed() {
     }
 }
 
+/// Fetch has the forgotten topics from version 7 on.
+#[test]
+fn an_array_that_the_version_lacks_has_to_be_empty_however_it_is_given() {
+    let all = [ForgottenTopic { topic: "salaries", ..Default::default() }];
+    for (version, len) in [(6, 0), (6, 1), (7, 0), (7, 1)] {
+        let pinned = Pinned::<FetchRequest<'_>, 4, 12>::new(version).unwrap();
+        let (base, topics) = (FetchRequest { min_bytes: 7, ..Default::default() }, &all[..len]);
+        let whole = FetchRequest { forgotten_topics_data: Array::Items(topics), ..base };
+        let expected = written(128, |out| whole.encode(version, out));
+        let lost = ((version, len) == (6, 1)).then_some(ErrorKind::NotInVersion);
+        assert_eq!(expected.as_ref().err().map(|error| error.kind), lost);
+
+        macro_rules! check {
+            ($array:expr) => {
+                let changed = compose!(FetchRequest { forgotten_topics_data: $array, ..base });
+                assert_eq!(
+                    written(128, |out| pinned.encode(changed, out)),
+                    expected,
+                    "v{version}, {len}"
+                );
+            };
+        }
+        check!(topics);
+        check!(from_iter(topics));
+        check!(from_iter(all.iter().filter(|_| len > 0)));
+        check!(from_fn(|array| topics.iter().for_each(|topic| array.push(topic))));
+        if len == 0 {
+            check!([all[0]; 0]);
+        } else {
+            check!(all);
+        }
+    }
+}
+
 #[test]
 fn the_manual_shows_this_proxy() {
     let program = include_str!("base/redirect.rs");
@@ -72,8 +108,12 @@ fn the_proxy_changes_only_addresses_and_topics_without_allocating() {
         rng.fill(&mut choices);
         let len = arbitrary::body(&MetadataResponse::SCHEMA, version, &choices, &mut body).unwrap();
         let allowed = MetadataResponse::decode(version, &body[..len]).unwrap();
-        let secret = MetadataResponseTopic { name: Some("salaries"), ..Default::default() };
-        let topics = Vec::from_iter([secret].into_iter().chain(allowed.topics));
+        let named = Vec::from_iter(allowed.topics.iter().filter(|topic| topic.name.is_some()));
+        let allowed = MetadataResponse { topics: Array::Items(&named), ..allowed };
+        // From version 12 on, a topic can have only its id.
+        let names = [Some("salaries"), None].into_iter().take(if version < 12 { 1 } else { 2 });
+        let secrets = names.map(|name| MetadataResponseTopic { name, ..Default::default() });
+        let topics = Vec::from_iter(secrets.chain(allowed.topics));
         let all = MetadataResponse { topics: Array::Items(&topics), ..allowed };
         let received = frame::encode_response(version, &header, &all, &mut received).unwrap();
 

@@ -134,3 +134,10 @@ fn a_length_that_is_too_long_is_located_at_its_field() {
     let composed = compose!(Outer { numbers: Nullable(Some(from_iter(&numbers))) });
     assert_eq!(Any::NEWEST.encode(composed, &mut [0; 64]), expected.encode(2, &mut [0; 64]));
 }
+
+#[test]
+fn an_empty_array_is_lost_where_the_default_is_null() {
+    let numbers = Nullable(Some(from_iter([0_i8; 0])));
+    let result = Any::new(0).unwrap().encode(compose!(Outer { numbers }), &mut [0; 64]);
+    assert_eq!(result.unwrap_err().kind, ErrorKind::NotInVersion);
+}

@@ -9,7 +9,8 @@ pub fn redirect<'b>(response: &[u8], version: i16, buffer: &'b mut [u8]) -> Resu
         let port = broker.node_id.saturating_add(19_001);
         compose!(MetadataResponseBroker { host: "proxy.example", port, ..broker })
     });
-    let topics = metadata.topics.iter().filter(|topic| topic.name != Some("salaries"));
+    // From version 12 on, a topic can lack its name, and could then be the hidden one.
+    let topics = metadata.topics.iter().filter(|it| !matches!(it.name, Some("salaries") | None));
     let (brokers, topics) = (from_iter(brokers), from_iter(topics));
     let changed = compose!(MetadataResponse { brokers, topics, ..metadata });
     frame::encode_response(version, &response.header, &changed, buffer)
