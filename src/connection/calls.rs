@@ -21,6 +21,7 @@ macro_rules! pin {
     };
 }
 
+mod epoch;
 mod fetch;
 mod leader;
 mod offset;

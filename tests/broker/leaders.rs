@@ -1,11 +1,11 @@
 //! The examples work with any broker of a cluster, whichever broker leads the partition, and with
 //! topics that do not exist yet.
 
+use super::brokers;
 use super::clients::{Example, example};
+use super::cluster::NewCluster;
 use super::topic::Topic;
-use super::{brokers, environment};
 use kafka_codec::record::Record;
-use std::process::Command;
 use std::time::Duration;
 
 /// Calls `test` with the address of a broker and a topic, for each pair of a broker and a leader.
@@ -42,34 +42,6 @@ fn consume_finds_the_leader() {
         topic.append(&[Record { value: Some(b"one"), ..Default::default() }]);
         assert_eq!(example("read_records", broker, &[&topic.name], ""), "0 one\n");
     });
-}
-
-/// A cluster of one broker that has not received a request.
-struct NewCluster {
-    directory: String,
-    address: String,
-}
-
-impl NewCluster {
-    fn start() -> Self {
-        let directory = environment("KAFKA_CODEC_DIR");
-        let output = Command::new("tools/scripts/cluster")
-            .args(["start", &environment("KAFKA_CODEC_VERSION"), &directory])
-            .output()
-            .expect("the script is there");
-        let errors = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{errors}");
-        let addresses = String::from_utf8(output.stdout).expect("prints text");
-        let address = addresses.split_whitespace().next().expect("prints addresses").into();
-        Self { directory, address }
-    }
-}
-
-impl Drop for NewCluster {
-    fn drop(&mut self) {
-        // If this fails, `tools/conformance/broker` stops the broker.
-        let _ = Command::new("tools/scripts/cluster").args(["stop", &self.directory]).status();
-    }
 }
 
 /// Calls `test` with the address of a broker and the name of a topic that does not exist yet. Does so

@@ -14,6 +14,7 @@ mod delivering;
 mod download;
 mod endings;
 mod ends;
+mod epochs;
 mod errors;
 mod fetch;
 mod interruptions;

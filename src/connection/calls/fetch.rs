@@ -42,6 +42,8 @@ enum Content {
 
 enum Stage {
     Unsent,
+    /// The leader has been asked where the reader's epoch ends. The Fetch request follows its response.
+    EpochEnd,
     Fields,
     Records,
     Failed(Error),
@@ -65,13 +67,22 @@ impl<'t> Fetch<'t> {
         matches!(self.stage, Stage::Unsent)
     }
 
-    pub(in crate::connection) fn submit<const N: usize>(
+    /// Submits the Fetch request, or the question about the reader's epoch that has to precede it.
+    pub(in crate::connection) fn submit<F: Feed, const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,
-        feed: &mut impl Feed,
-        fetch_offset: i64,
+        feed: &mut F,
     ) -> Result<()> {
         let Self { topic, partition, max_wait_ms, .. } = *self;
+        let fetch_offset = feed.reader_mut().next_offset();
+        self.offset = fetch_offset;
+        if F::CHECKS_EPOCH
+            && let Some(epoch) = feed.reader_mut().take_doubted_epoch()
+        {
+            kafka.submit_epoch_end(topic, partition, epoch)?;
+            self.stage = Stage::EpochEnd;
+            return Ok(());
+        }
         let max_bytes = feed.begin(kafka.arrived.capacity()) as i32;
         let partitions =
             [compose!(FetchPartition { partition, fetch_offset, partition_max_bytes: max_bytes })];
@@ -91,7 +102,6 @@ impl<'t> Fetch<'t> {
             () => kafka.submit_call(FETCH, request, RESPONSE)?,
         }
         self.stage = Stage::Fields;
-        self.offset = fetch_offset;
         self.content = Content::Nothing;
         Ok(())
     }
@@ -115,10 +125,10 @@ impl<'t> Fetch<'t> {
     }
 
     /// Reads until `feed` has an item. The result is `false` at the end of the response.
-    pub(in crate::connection) fn step<const N: usize>(
+    pub(in crate::connection) fn step<F: Feed, const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,
-        feed: &mut impl Feed,
+        feed: &mut F,
     ) -> Result<Progress<bool>> {
         if let Stage::Failed(error) = self.stage {
             return Err(error);
@@ -134,7 +144,10 @@ impl<'t> Fetch<'t> {
             return Ok(Progress::Done(false));
         }
         let progress = progress.inspect_err(|error| self.stage = Stage::Failed(*error))?;
-        if matches!(progress, Progress::Done(false)) && self.content != Content::Records {
+        if matches!(progress, Progress::Done(false))
+            && self.content != Content::Records
+            && !self.is_unsent()
+        {
             // Above a quota, Kafka responds without the partition, and other brokers may respond without its records.
             if let Err(throttled) = kafka.check_quota() {
                 self.stage = Stage::Unsent;
@@ -149,12 +162,20 @@ impl<'t> Fetch<'t> {
         Ok(progress)
     }
 
-    fn read<const N: usize>(
+    fn read<F: Feed, const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,
-        feed: &mut impl Feed,
+        feed: &mut F,
     ) -> Result<Progress<bool>> {
         kafka.check()?;
+        if F::CHECKS_EPOCH
+            && let Stage::EpochEnd = self.stage
+        {
+            let Progress::Done(end) = kafka.read_epoch_end()? else { return Ok(Progress::Waiting) };
+            self.offset = feed.reader_mut().go_back(end);
+            self.stage = Stage::Unsent;
+            return Ok(Progress::Done(false));
+        }
         loop {
             if let Stage::Records = self.stage {
                 let room = kafka.arrived.capacity();

@@ -19,6 +19,12 @@ macro_rules! cursors {
             /// return up to 32 times the size of that buffer. A larger buffer avoids the repetition, and
             /// so does [`without_crc_checks`](crate::record::PartitionReader::without_crc_checks). If a batch is damaged or
             /// cannot be decompressed, `next` fails, and the reader stays after the last record that was verified.
+            ///
+            /// The first records of a new leader take two more requests, which check for
+            /// [offsets that are used again](crate::record::PartitionReader#offsets-that-are-used-again). If that leader lacks
+            /// records that the reader has passed, the reader goes back, so offsets that you have seen come again with other
+            /// records. If the leader has never had the reader's epoch, `next` fails once, with the remedy
+            /// [`Seek`](crate::Remedy::Seek).
             $fetching of $connection over $io, $async, $await, RecordFeed => StreamedRecord
         }
         cursor! {
@@ -26,7 +32,8 @@ macro_rules! cursors {
             ///
             /// **A value counts only after [`Page::Verified`].** The reader moves past its batch only at the following
             /// [`next`](Self::next) or at [`finish`](Self::finish). So if installing a value fails or is cancelled, the next
-            /// download repeats it.
+            /// download repeats it. A download does not notice
+            /// [offsets that are used again](crate::record::PartitionReader#offsets-that-are-used-again).
             ///
             /// The reader stays borrowed until `finish`, so that a program cannot save an offset before the value by mistake:
             ///
@@ -106,8 +113,7 @@ macro_rules! cursor {
                 loop {
                     if self.fetch.is_unsent() {
                         self.kafka.settle()$($await)*?;
-                        let offset = self.feed.next_offset();
-                        self.fetch.submit(&mut self.kafka.session, &mut self.feed, offset)?;
+                        self.fetch.submit(&mut self.kafka.session, &mut self.feed)?;
                         self.kafka.finish_write()$($await)*?;
                     }
                     if self.kafka.until(|session| self.fetch.step(session, &mut self.feed))$($await)*? {

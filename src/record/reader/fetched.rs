@@ -1,6 +1,6 @@
 //! Returns the records of a Fetch response that is in memory.
 
-use super::{PartitionReader, located};
+use super::{Epoch, PartitionReader, located};
 #[cfg(doc)]
 use crate::ErrorKind;
 use crate::api::fetch::PartitionData;
@@ -199,10 +199,12 @@ impl<'r> FetchedRecords<'r> {
                 }
                 Batch::Records(batch) => {
                     self.end = batch.next_offset();
+                    self.follow(batch.header().partition_leader_epoch);
                     self.open_batch(batch)
                 }
                 Batch::Legacy(message) => {
                     self.end = message.offset.wrapping_add(1);
+                    self.follow(Epoch::NONE);
                     self.open_message(message)
                 }
                 Batch::Incomplete(incomplete) => Err(incomplete.into_error()),
@@ -216,6 +218,13 @@ impl<'r> FetchedRecords<'r> {
 
     fn doubts(&self, first: i64, last: i64) -> bool {
         self.reader.doubts(first, last, self.log_end)
+    }
+
+    /// Gives the reader the leader epoch of the current batch, unless the reader is already after that batch.
+    const fn follow(&mut self, epoch: i32) {
+        if self.end > self.reader.next_offset {
+            self.reader.epoch.follow(epoch);
+        }
     }
 
     /// Ends the response before the current batch.

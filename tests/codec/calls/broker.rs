@@ -4,6 +4,10 @@ use super::*;
 use crate::partition_reader::log::{Log, at, marker};
 use embassy_futures::yield_now;
 use kafka_codec::api::constants::IsolationLevel;
+use kafka_codec::api::offset_for_leader_epoch::{
+    EpochEndOffset, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
+    OffsetForLeaderTopicResult,
+};
 use kafka_codec::api::{fetch::*, init_producer_id::*, list_offsets::*, metadata::*, produce::*};
 use kafka_codec::pinned::from_iter;
 use kafka_codec::record::{BatchOptions, Compression, ControlType, RecordBatch, encode_batch};
@@ -22,6 +26,14 @@ pub(super) struct Broker {
     pub(super) is_one_short: bool,
     /// `true` for a topic with `compression.type=zstd`, which Kafka 3.9 sends only from version 10 of Fetch on.
     pub(super) has_zstd_topic: bool,
+    /// The first offset of each leader epoch. Without any, batches have the epoch -1.
+    pub(super) epoch_starts: Vec<i64>,
+    /// The error code for OffsetForLeaderEpoch.
+    pub(super) epoch_code: ErrorCode,
+    /// The wrong bits in the epoch of the next fetched batches, which no checksum covers.
+    pub(super) epoch_flips: VecDeque<u32>,
+    /// `true` if a Fetch response with a throttle time still has its records, which Kafka's lack.
+    pub(super) throttles_with_records: bool,
     /// The hosts of the brokers, whose ids begin at 0.
     pub(super) hosts: Vec<String>,
     /// The leader of each partition.
@@ -87,7 +99,17 @@ impl Broker {
 
     pub(super) fn append(&mut self, records: &[Record<'_>], codec: Compression) {
         self.log.expected.extend((self.log.end..).take(records.len()));
-        self.push(at(self.log.end), records, codec);
+        let partition_leader_epoch = self.epoch_starts.len() as i32 - 1;
+        self.push(BatchOptions { partition_leader_epoch, ..at(self.log.end) }, records, codec);
+    }
+
+    /// Begins a leader epoch with a log that lacks the records from the offset `end` on.
+    pub(super) fn restart(&mut self, end: i64) {
+        self.log.batches.retain(|(after, _)| *after <= end);
+        self.log.expected.retain(|offset| *offset < end);
+        self.log.end = end;
+        self.epoch_starts.push(end);
+        self.epoch_starts.iter_mut().for_each(|start| *start = end.min(*start));
     }
 
     /// Appends `count` transactions of one record, and then aborts them all.
@@ -141,6 +163,7 @@ impl Broker {
             ApiKey::LIST_OFFSETS => Some(ListOffsetsRequest::API),
             ApiKey::INIT_PRODUCER_ID => Some(InitProducerIdRequest::API),
             ApiKey::PRODUCE => Some(ProduceRequest::API),
+            ApiKey::OFFSET_FOR_LEADER_EPOCH => Some(OffsetForLeaderEpochRequest::API),
             _ => None,
         })?;
         let out = &mut vec![
@@ -177,13 +200,26 @@ impl Broker {
                     records: Some(Records(&bytes)),
                     ..Default::default()
                 }];
-                topics *= usize::from(!self.is_muted);
+                topics *= usize::from(!self.is_muted || self.throttles_with_records);
                 let topic = [FetchableTopicResponse {
                     partitions: partitions[..].into(),
                     ..Default::default()
                 }];
                 request.respond(
                     &compose!(FetchResponse { throttle_time_ms, responses: &topic[..topics] }),
+                    out,
+                )?
+            }
+            ApiKey::OFFSET_FOR_LEADER_EPOCH => {
+                let asked: OffsetForLeaderEpochRequest<'_> = request.decode()?;
+                let epoch = asked.topics.get(0).unwrap().partitions.get(0).unwrap().leader_epoch;
+                let mut ends = self.epoch_starts.iter().skip(1).chain([&self.log.end]);
+                let end_offset = *ends.nth(epoch.try_into().unwrap()).unwrap_or(&-1);
+                let error_code = self.epoch_code.code();
+                let partitions = [compose!(EpochEndOffset { error_code, end_offset })];
+                let topics = [compose!(OffsetForLeaderTopicResult { partitions })];
+                request.respond(
+                    &compose!(OffsetForLeaderEpochResponse { throttle_time_ms, topics }),
                     out,
                 )?
             }
@@ -307,6 +343,7 @@ impl Broker {
 
     /// Empties or damages the records of a response, as planned.
     fn disturb(&mut self, records: &mut Vec<u8>) {
+        const LEADER_EPOCH: usize = 12;
         const CRC: usize = 17;
         if self.empty_fetches > 0 {
             self.empty_fetches -= 1;
@@ -317,6 +354,15 @@ impl Broker {
         {
             let len = batch.0.bytes().len();
             records[CRC + at % (len - CRC)] ^= bits;
+        }
+        let mut rest = &mut records[..];
+        while let Ok((batch, _)) = RecordBatch::decode_prefix(rest)
+            && let Some(bits) = self.epoch_flips.pop_front()
+        {
+            let len = batch.bytes().len();
+            let epoch = &mut rest[LEADER_EPOCH..];
+            epoch.iter_mut().zip(bits.to_be_bytes()).for_each(|(byte, bits)| *byte ^= bits);
+            rest = &mut rest[len..];
         }
         if let Some(bits) = self.offset_flips.pop_front() {
             records.iter_mut().zip(bits.to_be_bytes()).for_each(|(byte, bits)| *byte ^= bits);

@@ -311,6 +311,7 @@ proptest! {
             let last = expected.last().unwrap().0;
             prop_assert!(expected.len() > got.verified.len() && other.next_offset() - 1 <= last);
             reader.seek(other.next_offset());
+            other.seek(other.next_offset()); // Both now lack the leader epoch.
         }
         prop_assert_eq!((got.error.is_some(), reader), (error.is_some(), other));
         prop_assert!(expected.starts_with(&got.verified));

@@ -77,8 +77,15 @@ impl<'r> PageFeed<'r> {
 }
 
 impl Feed for PageFeed<'_> {
+    // A doubted batch is received twice, which would double the cost of an image after each restart of a broker.
+    const CHECKS_EPOCH: bool = false;
+
+    fn reader_mut(&mut self) -> &mut PartitionReader {
+        self.selector.reader_mut()
+    }
+
     fn begin(&mut self, _: usize) -> u32 {
-        self.selector.restart(Paged::CRC);
+        self.selector.restart(Paged::CRC, Self::CHECKS_EPOCH);
         // A broker sends the first batch even if it is above the limit.
         1
     }

@@ -48,9 +48,15 @@ impl<'r> RecordFeed<'r> {
 }
 
 impl Feed for RecordFeed<'_> {
+    const CHECKS_EPOCH: bool = true;
+
+    fn reader_mut(&mut self) -> &mut PartitionReader {
+        self.selector.reader_mut()
+    }
+
     fn begin(&mut self, room: usize) -> u32 {
         self.pieces = Pieces::START;
-        self.selector.restart(CrcUse::Skipped);
+        self.selector.restart(CrcUse::Skipped, Self::CHECKS_EPOCH);
         let reader = self.selector.reader_mut();
         // A response that was cut short leaves marks that nothing has confirmed.
         reader.marks.end_batch(false);
