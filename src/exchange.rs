@@ -12,6 +12,7 @@ pub use crate::gateway::addresses::{AddressPart, Addresses};
 use crate::error::{Error, ErrorKind, Result, SessionFault};
 use crate::frame::{
     RequestHeader, RequestIds, ResponseHeader, SIZE, acks, answered_version, check_size,
+    decode_request_header,
 };
 use crate::message::Message;
 use crate::schema::{ApiKey, ApiSchema, MessageSchema};
@@ -70,6 +71,8 @@ pub struct Exchange<const N: usize = 64> {
 pub struct RequestHead<'i> {
     /// The header. `None` if the request is a SASL token, which has none: this follows a SaslHandshake request in
     /// version 0.
+    ///
+    /// A client id that is not UTF-8 ends before its first invalid byte. `header_bytes` has all of it.
     pub header: Option<RequestHeader<'i>>,
     /// The bytes of the header, without the size of the frame. If the schema is unknown, they end before tagged fields.
     pub header_bytes: &'i [u8],
@@ -193,7 +196,7 @@ impl<const N: usize> Exchange<N> {
         let schema = (self.find)(ids.api_key).map(|api| api.request);
         let schema = schema.filter(|schema| schema.header_version(version).is_some());
         let header_version = schema.and_then(|schema| schema.header_version(version)).unwrap_or(1);
-        let header = RequestHeader::decode_prefix(Mode::default(), header_version, frame.bytes);
+        let header = decode_request_header(header_version, frame.bytes);
         let Some((header, body)) = frame.check(header)? else { return Ok(None) };
         let mut is_answered = true;
         if let Some(schema) = schema.filter(|schema| schema.api_key == ApiKey::PRODUCE) {

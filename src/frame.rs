@@ -35,9 +35,11 @@
 //! ```
 
 // `encode` writes frames. `incoming` reads the start of a response in chunks, and `request` that of a request.
-// `respond` and `refuse` write a server's responses, and `parts` the frames that have gaps.
+// `header` decodes a request's whole header. `respond` and `refuse` write a server's responses, and `parts` the frames that
+// have gaps.
 
 mod encode;
+mod header;
 mod incoming;
 mod parts;
 #[cfg(feature = "names")]
@@ -47,6 +49,7 @@ mod respond;
 
 pub(crate) use encode::{WriteFields, Written, fill_any, request_message, write_request};
 pub use encode::{encode_request, encode_response, request_len};
+pub(crate) use header::decode_request_header;
 pub use incoming::FrameDecoder;
 pub use parts::{Part, Parts};
 pub use request::RequestDecoder;
@@ -204,7 +207,7 @@ impl<'a, H> Frame<'a, H> {
     }
 }
 
-/// Splits the frame of any Kafka request into header and body.
+/// Splits the frame of any Kafka request into header and body, as [`decode_request_with`] does.
 ///
 /// # Errors
 /// - [`ErrorKind::UnknownApi`] if no request has the API key in the header.
@@ -219,6 +222,8 @@ pub fn decode_request(frame: &[u8]) -> Result<Frame<'_, RequestHeader<'_>>> {
 /// schemas of this API. For a message that is defined without an API key, any key is right.
 ///
 /// Use this to keep a program small: it links only the schemas that `find` can return.
+///
+/// Brokers accept any bytes as a client id. If they are not UTF-8, the header has only those before the first invalid one.
 ///
 /// ```
 /// use kafka_codec::api::api_versions::ApiVersionsRequest;
@@ -248,8 +253,8 @@ pub fn decode_request_with(
 ) -> Result<Frame<'_, RequestHeader<'_>>> {
     let ids = RequestIds::of(frame)?;
     let api = find(ids.api_key).ok_or(ids.unknown_api())?;
-    let header_version = ids.header_version(api)?;
-    let request = split(frame, header_version, api.request, ids.api_version)?;
+    let parts = decode_request_header(ids.header_version(api)?, frame)?;
+    let request = assemble(frame, parts, api.request, ids.api_version);
     Ok(Frame { response: api.response, ..request })
 }
 
@@ -273,22 +278,23 @@ pub fn decode_response<'a>(
     }
     match schema.header_version(version) {
         Some(header_version) => {
-            let parts = split(frame, header_version, schema, version)?;
+            let parts = ResponseHeader::decode_prefix(Mode::default(), header_version, frame)?;
+            let parts = assemble(frame, parts, schema, version);
             Ok(Frame { version: answered_version(schema.api_key, version, parts.body), ..parts })
         }
         None => Err(Error::new(ErrorKind::UnsupportedVersion { version }, 0)),
     }
 }
 
-fn split<'a, H: Message<'a>>(
-    frame: &'a [u8],
-    header_version: i16,
+/// Returns the [`Frame`] for the header and the body into which `frame` has been split.
+fn assemble<'a, H>(
+    frame: &[u8],
+    (header, body): (H, &'a [u8]),
     schema: &'static MessageSchema,
     version: i16,
-) -> Result<Frame<'a, H>> {
-    let (header, body) = H::decode_prefix(Mode::default(), header_version, frame)?;
+) -> Frame<'a, H> {
     let body_offset = (frame.len() - body.len()) as u32;
-    Ok(Frame { header, schema, response: schema, version, body, body_offset, is_streamed: false })
+    Frame { header, schema, response: schema, version, body, body_offset, is_streamed: false }
 }
 
 /// Returns the version of the response to a request in version `version`. `body` is the start of the response

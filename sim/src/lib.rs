@@ -38,7 +38,6 @@
 //! - SASL needs SaslAuthenticate, which clients send since Kafka 1.0.
 //! - Followers copy records at once, unless they lag or are down, and reassignments take no time.
 //! - Members of a group subscribe to topics by name, and a new group does not wait for more members than the first.
-//! - A client id that is not UTF-8 closes the connection.
 
 /// Returns a structure with these fields, and the defaults of all others.
 macro_rules! new { ($type:ident { $($fields:tt)* }) => {

@@ -1,5 +1,6 @@
 //! Decodes the size and the header of a request that arrives in chunks.
 
+use super::header::client_id_text;
 use super::{Frame, FrameDecoder, RequestHeader, RequestIds, fixed};
 use crate::error::{Error, ErrorKind, Result};
 use crate::message::Message;
@@ -190,8 +191,7 @@ impl RequestDecoder {
     ///
     /// If the client id is longer than 64 bytes or not UTF-8, returns only its start.
     pub fn client_id(&self) -> Option<&str> {
-        let start = self.client_id.as_ref()?.utf8_chunks().next();
-        Some(start.map_or("", |chunk| chunk.valid()))
+        self.client_id.as_deref().map(client_id_text)
     }
 
     /// Returns the next chunk of the body: all bytes at the start of `input` that belong to the body. The chunk is

@@ -347,3 +347,25 @@ fn a_header_with_tagged_fields_comes_in_pieces() {
         assert_eq!((count, rest.len()), (4, 7), "in pieces of {size}");
     }
 }
+
+#[test]
+fn a_client_id_that_is_not_utf8_is_read_up_to_its_first_invalid_byte() {
+    // Heartbeat without and with tagged fields, and in a version that is too new.
+    for (version, tags) in [(0, &b""[..]), (4, b"\x01\x05\x01x"), (99, b"")] {
+        for (id, text) in [(b"caf\xe9", "caf"), (b"\xffabc", ""), (b"\xc3\xa9a\xc3", "éa")] {
+            let header = [&[0, 12, 0, version, 0, 0, 0, 7, 0, 4][..], id, tags].concat();
+            let bytes = framed(&[&header[..], b"body"].concat());
+            for len in 0..4 + header.len() {
+                assert!(exchange().request(&mut &bytes[..len]).unwrap().is_none(), "{len}");
+            }
+            let mut input = &bytes[..];
+            let head = exchange().request(&mut input).unwrap().unwrap();
+            assert_eq!(head.header.unwrap().client_id, Some(text));
+            assert_eq!((head.header_bytes, input), (&header[..], &b"body"[..]));
+            if head.schema.is_some() {
+                let request = frame::decode_request(&bytes[4..]).unwrap();
+                assert_eq!((Some(request.header), request.body), (head.header, input));
+            }
+        }
+    }
+}

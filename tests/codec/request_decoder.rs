@@ -191,11 +191,6 @@ proptest! {
         let size = (front.len() + header.len()) as i32;
         let stream = [&size.to_be_bytes()[..], &front, &header].concat();
         let whole = whole(&stream);
-        // The decoder only returns the start of such a client id.
-        let is_utf8 = |request: &Result<Seen>| {
-            !matches!(request, Err(Error { kind: ErrorKind::InvalidUtf8, .. }))
-        };
-        prop_assume!(whole.iter().all(is_utf8));
         let strip = |seen: Vec<Result<Seen>>| -> Vec<Result<Seen>> {
             let strip = |error| Error { field: FieldId::NONE, ..error };
             seen.into_iter().map(|request| request.map_err(strip)).collect()

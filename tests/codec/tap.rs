@@ -62,3 +62,9 @@ fn the_manual_shows_this_tap() {
     let program = include_str!("tap/program.rs");
     assert!(include_str!("../../docs/messages.md").contains(&format!("```rust\n{program}```")));
 }
+
+#[test]
+fn a_client_id_need_not_be_utf8() {
+    let request = |id: &[u8]| [b"\0\x03\0\x01\0\0\0\x07\0\x02", id, b"\0\0\0\0"].concat();
+    assert_eq!(tap(None, &request(b"m\xe9"), 100), tap(None, &request(b"me"), 100));
+}

@@ -181,3 +181,14 @@ fn more_than_five_batches_in_flight_are_too_many() {
     }
     assert_eq!(reasons(&cluster), [Reason::TooManyInFlight]);
 }
+
+#[test]
+fn a_client_id_need_not_be_utf8() {
+    let cluster = three_brokers();
+    let mut stream = cluster.connect("localhost:9092").unwrap();
+    stream.write_all(b"\0\0\0\x0c\0\x12\0\0\0\0\0\x07\0\x02m\xe9").unwrap();
+    let mut start = [0; 10];
+    stream.read_exact(&mut start).unwrap();
+    // The correlation id, and no error.
+    assert_eq!(start[4..], [0, 0, 0, 7, 0, 0]);
+}

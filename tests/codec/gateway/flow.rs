@@ -269,3 +269,16 @@ fn a_gateway_can_move_to_another_thread() {
         std::thread::scope(|scope| scope.spawn(|| pass(gateway, &request, &[], 7)).join());
     assert_eq!(outcome.unwrap().broker, request);
 }
+
+#[test]
+fn a_client_id_that_is_not_utf8_passes_unchanged() {
+    let mut request = produce(9, 1, 0, &["plant.a"], 10);
+    // The second byte of the client id.
+    request[15] = 0xe9;
+    for chunk in CHUNKS {
+        for make in [gateway, filtered] {
+            let outcome = pass(make(&mut [0; 4_096]), &request, &[], chunk);
+            assert_eq!((reason(&outcome), &outcome.broker), (None, &request));
+        }
+    }
+}
