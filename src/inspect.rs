@@ -101,7 +101,7 @@ impl core::fmt::Debug for Subject<'_> {
 
 impl<'a> Subject<'a> {
     /// Creates a subject from the bytes of a message in version `version`. They are decoded in
-    /// [`Mode::Strict`].
+    /// [`Mode::Strict`], except for a header whose client id is not UTF-8.
     ///
     /// For a response, pass the version of its request. A broker refuses a version of ApiVersions [in version
     /// 0](answered_version), which is then the [`version`](Self::version) of the subject.
@@ -251,7 +251,11 @@ impl<'a> Subject<'a> {
             (self.framing != Framing::Body, self.message.header_version(self.version))
         {
             let message = header_of(self.message.role);
-            let whole = self.section(message, version, base, rest);
+            let mut whole = self.section(message, version, base, rest);
+            // The only string in a header is the client id, for which brokers accept any bytes.
+            if whole.check().is_err_and(|error| error.kind == ErrorKind::InvalidUtf8) {
+                whole.mode = Mode::Lenient;
+            }
             let Some((header, follows)) =
                 whole.len().and_then(|len| rest.split_at_checked(len as usize))
             else {

@@ -37,7 +37,8 @@ impl fmt::Display for Fault {
 pub fn find(framed: &Framed<'_>) -> Option<Fault> {
     let subject = &framed.subject;
     let Error { kind, offset, .. } = subject.check().err()?;
-    let found = sections(framed).into_iter().find_map(|section| in_section(&section));
+    // A strict walk also stops at a client id that is not UTF-8, which is no fault.
+    let found = sections(framed).iter().filter_map(in_section).find(|it| it.at == offset as usize);
     Some(found.unwrap_or_else(|| Fault {
         message: format!("{} v{}", subject.message().name(), subject.version()),
         at: offset as usize,

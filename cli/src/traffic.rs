@@ -31,6 +31,7 @@ mod filter;
 mod fragments;
 mod gist;
 mod groups;
+mod header;
 mod json;
 mod layers;
 mod lines;

@@ -19,7 +19,9 @@ fn show_section(section: &Section<'_>, show_secrets: bool, out: &mut dyn Write) 
     writeln!(out, "{} v{version}", message.name())?;
     let mut input = subject.bytes();
     let (mut path, mut secrets) = (Path::new(message.body), Secrets::new());
-    let Ok(mut decoder) = Decoder::with_mode(Mode::Strict, message, version, input.len()) else {
+    // A valid header can have a client id that is not UTF-8, at which strict mode would stop.
+    let mode = if subject.check().is_ok() { Mode::Lenient } else { Mode::Strict };
+    let Ok(mut decoder) = Decoder::with_mode(mode, message, version, input.len()) else {
         return Ok(());
     };
     while let Ok(Some(event)) = decoder.next(&mut input) {

@@ -389,9 +389,9 @@ impl Dialog {
         };
         self.protocol = Protocol::Kafka;
         if let Some(id) = client_id
-            && id != self.client.id.as_deref()
+            && id.as_deref() != self.client.id.as_deref()
         {
-            self.client.id = id.map(str::to_owned);
+            self.client.id = id.map(String::from);
         }
         self.report_passed(from, time, watch);
         let seen = Seen {

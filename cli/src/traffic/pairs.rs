@@ -1,11 +1,13 @@
 //! The requests of a connection that are in flight, and their responses.
 
+use super::header::Header;
 use super::side::Frame;
 use super::{Context, Time};
 use kafka_codec::exchange::{Exchange, RequestHead};
 use kafka_codec::frame::RequestIds;
 use kafka_codec::schema::MessageSchema;
 use kafka_codec::{ErrorKind, Result, SessionFault, api};
+use std::borrow::Cow;
 use std::collections::VecDeque;
 
 /// Splits requests and responses into their parts, and finds the request of each response.
@@ -30,7 +32,7 @@ pub(super) struct Request<'a> {
     /// `None` for the token of a login.
     pub(super) ids: Option<RequestIds>,
     /// `None` if it is unknown.
-    pub(super) client_id: Option<Option<&'a str>>,
+    pub(super) client_id: Option<Option<Cow<'a, str>>>,
     pub(super) schema: Option<&'static MessageSchema>,
     pub(super) body: &'a [u8],
     pub(super) is_answered: bool,
@@ -59,7 +61,7 @@ impl Pairs {
             self.exchange.skip_request_body();
             return Some(Request {
                 ids: ids.filter(|_| head.header.is_some()),
-                client_id: head.header.map(|header| header.client_id),
+                client_id: head.header.map(|_| client_id(head.header_bytes)),
                 schema: head.schema,
                 body,
                 is_answered: head.is_answered,
@@ -108,4 +110,10 @@ impl Pairs {
         let asked = self.asked.drain(..before - self.exchange.in_flight()).next_back();
         Some(Response { asked, schema: head.schema, version: head.version, body })
     }
+}
+
+/// Returns the client id in the bytes of a valid header.
+fn client_id(header: &[u8]) -> Option<Cow<'_, str>> {
+    // Version 2 only adds fields at the end. Version 0 ends before the id, so reading it fails.
+    Header::read(1, header).ok()?.client_id
 }

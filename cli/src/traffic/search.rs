@@ -3,8 +3,9 @@
 
 pub(super) mod newer;
 
+use super::header::Header;
 use super::side::Frame;
-use kafka_codec::frame::{self, RequestHeader, RequestIds, ResponseHeader};
+use kafka_codec::frame::{self, RequestIds, ResponseHeader};
 use kafka_codec::schema::MessageSchema;
 use kafka_codec::{ApiKey, Decoder, Error, ErrorKind, EventKind, Message as _, Mode, api};
 use std::ops::RangeInclusive;
@@ -40,9 +41,10 @@ pub(super) enum Guess {
 pub(super) enum ClientId<'a> {
     /// Any id, or none.
     Any,
-    /// Any id. Requests without one are not looked for, since other data contains many zeros.
+    /// Any id without control characters. Requests without an id are not looked for, since other data contains many zeros.
     Some,
-    /// Any id, or none, but no empty one in a Produce request: such a header can be all zeros, as in ZooKeeper's replies.
+    /// Any id without control characters, or none, but no empty one in a Produce request: such a header can be all zeros, as
+    /// in ZooKeeper's replies.
     Distinct,
     /// This id, or none.
     Is(Option<&'a str>),
@@ -60,17 +62,18 @@ pub(super) fn request(bytes: &[u8], client_id: ClientId<'_>) -> Guess {
     let Some(api) = api::find_api(ids.api_key) else { return Guess::No };
     let version = ids.api_version;
     let Some(header_version) = api.request.header_version(version) else { return Guess::No };
-    match RequestHeader::decode_prefix(Mode::Lenient, header_version, content) {
-        Ok((header, body)) => {
+    match Header::read(header_version, content) {
+        Ok(Header { client_id: id, body }) => {
+            let id = id.as_deref();
             let is_expected = match client_id {
                 ClientId::Any => true,
-                ClientId::Some => header.client_id.is_some_and(|id| !id.is_empty()),
+                ClientId::Some => id.is_some_and(|id| !id.is_empty() && is_text(id)),
                 ClientId::Distinct => {
-                    header.client_id != Some("") || ids.api_key != ApiKey::PRODUCE
+                    id.is_none_or(is_text) && (id != Some("") || ids.api_key != ApiKey::PRODUCE)
                 }
-                ClientId::Is(id) => header.client_id == id,
+                ClientId::Is(expected) => id == expected,
             };
-            if !is_expected || !header.client_id.is_none_or(is_text) {
+            if !is_expected {
                 return Guess::No;
             }
             sample(api.request, version, body, frame.len - (content.len() - body.len()))
@@ -134,9 +137,9 @@ fn check_request(frame: &[u8], len: usize) -> Option<(bool, u32)> {
     let ids = RequestIds::of(frame).ok()?;
     let schema = api::find_api(ids.api_key)?.request;
     let header_version = schema.header_version(ids.api_version)?;
-    let (header, body) = RequestHeader::decode_prefix(Mode::Lenient, header_version, frame).ok()?;
+    let Header { client_id, body } = Header::read(header_version, frame).ok()?;
     let trailing = decode(schema, ids.api_version, body, len - (frame.len() - body.len()))?;
-    Some((header.client_id.is_some_and(|id| !id.is_empty()), trailing))
+    Some((client_id.is_some_and(|id| !id.is_empty()), trailing))
 }
 
 /// Returns `true` if a frame, which has `len` bytes but can be cut, can be the response to a request.
@@ -193,8 +196,8 @@ pub(super) fn new_request(bytes: &[u8]) -> Guess {
     if !is_possible(ids) || is_known(ids) {
         return Guess::No;
     }
-    match RequestHeader::decode_prefix(Mode::Lenient, 1, header) {
-        Ok((header, _)) if header.client_id.is_none_or(is_text) => Guess::Yes,
+    match Header::read(1, header) {
+        Ok(header) if header.client_id.as_deref().is_none_or(is_text) => Guess::Yes,
         Ok(_) => Guess::No,
         Err(_) => more_if(header.len() < LONGEST_HEADER),
     }
@@ -204,10 +207,9 @@ pub(super) fn new_request(bytes: &[u8]) -> Guess {
 /// be malformed, or of an unknown API or version.
 pub(super) fn has_only_a_header(bytes: &[u8]) -> bool {
     let Some(frame) = candidate(bytes).filter(|frame| frame.missing() == 0) else { return false };
-    let header = RequestHeader::decode_prefix(Mode::Lenient, 1, frame.content());
-    let id = header.ok().and_then(|(header, _)| header.client_id);
+    let id = Header::read(1, frame.content()).ok().and_then(|header| header.client_id);
     RequestIds::of(frame.content()).is_ok_and(is_possible)
-        && id.is_some_and(|id| !id.is_empty() && is_text(id))
+        && id.is_some_and(|id| !id.is_empty() && is_text(&id))
 }
 
 fn is_possible(ids: RequestIds) -> bool {

@@ -301,3 +301,15 @@ fn a_refusal_of_api_versions_is_read_in_version_0() {
         }
     }
 }
+
+#[test]
+fn a_client_id_need_not_be_utf8() {
+    let request = "00000017 000c 0000 00000007 00026de9 000167 00000001 00026d31";
+    for form in ["tree", "json", "layout", "events"] {
+        let shown = run(&["decode", "--as", form], request.as_bytes());
+        assert_eq!((shown.code, &*shown.err), (Some(0), ""), "{form}");
+        assert!(form == "layout" || shown.out.contains("m1"), "{}", shown.out);
+    }
+    let shown = run(&["decode"], request.replace("00026d31", "00036d31").as_bytes());
+    assert!(shown.err.starts_with("HeartbeatRequest v0, byte 0x0017"), "{}", shown.err);
+}

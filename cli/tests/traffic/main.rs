@@ -1,6 +1,7 @@
 //! The messages in captures: of real clients, and of connections that are written here, whole and damaged.
 
 mod again;
+mod client_ids;
 mod damaged;
 mod formats;
 mod groups;

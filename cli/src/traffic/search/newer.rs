@@ -2,9 +2,11 @@
 
 use super::{ClientId, Guess, LONGEST_HEADER, candidate, is_known, is_possible, is_text, more_if};
 use crate::target;
+use crate::traffic::header::Header;
 use crate::traffic::side::Frame;
-use kafka_codec::frame::{RequestHeader, RequestIds};
-use kafka_codec::{ApiKey, Error, ErrorKind, Message as _, Mode, api};
+use kafka_codec::frame::RequestIds;
+use kafka_codec::{ApiKey, Error, ErrorKind, api};
+use std::borrow::Cow;
 
 /// The number of versions that the next few releases of Kafka may add to an API.
 const NEXT_VERSIONS: i16 = 10;
@@ -27,6 +29,7 @@ pub(in crate::traffic) fn request(bytes: &[u8], expected: ClientId<'_>, is_align
         Ok(id) => id,
         Err(guess) => return guess,
     };
+    let id = id.as_deref();
     let is_distinct = match id {
         // Other data, such as the start of a response, contains many zeros.
         Some("") => is_aligned && is_next(ids) && ids.correlation_id > 0,
@@ -38,12 +41,12 @@ pub(in crate::traffic) fn request(bytes: &[u8], expected: ClientId<'_>, is_align
 }
 
 /// Returns the client id of a request. If it cannot be read, the error tells whether more bytes can change that.
-fn client_id(frame: Frame<'_>) -> Result<Option<&str>, Guess> {
+fn client_id(frame: Frame<'_>) -> Result<Option<Cow<'_, str>>, Guess> {
     let content = frame.content();
     let header = content.get(..LONGEST_HEADER).unwrap_or(content);
     // Later versions of the header only add fields at its end.
-    match RequestHeader::decode_prefix(Mode::Lenient, 1, header) {
-        Ok((header, _)) => Ok(header.client_id),
+    match Header::read(1, header) {
+        Ok(header) => Ok(header.client_id),
         Err(Error {
             kind: ErrorKind::Truncated { .. } | ErrorKind::LengthBeyondEnd { .. },
             ..
