@@ -1,6 +1,7 @@
 //! `call`: sends a request to a broker, and prints the response.
 
-mod warnings;
+mod defaults;
+mod required;
 
 use crate::broker::{Broker, Options};
 use crate::decode::{self, Form, Output};
@@ -14,14 +15,15 @@ use kafka_codec_cli::target::Target;
 use kafka_codec_cli::{json, names, text};
 use serde_json::{Value as Json, json};
 use std::process::ExitCode;
+use std::time::UNIX_EPOCH;
 
 /// Send a request to a broker, and print its response
 ///
 /// The request is the JSON of its body, in the form that `decode --as json` prints. Missing fields get safe defaults, such
 /// as -1 for `acks`, and missing lists of topics or settings mean all of them: `call localhost:9092 Metadata` lists all topics.
 ///
-/// If a field without a safe default is missing, nothing is sent, and the error says what to set. A warning on standard error
-/// names records without a timestamp, and a Metadata request that can create a topic. Such a request is sent unchanged.
+/// A record without a timestamp gets the present time, and Metadata creates no topic unless you set `allowAutoTopicCreation`
+/// to `true`. If a field without a safe default is missing, nothing is sent, and the error says what to set.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Args {
     /// Address of the broker, such as `localhost:9092`, or a list of addresses to try in turn
@@ -56,24 +58,21 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
         None => None,
     };
     let mut broker = Broker::connect(&args.address, &args.broker)?;
+    let now = UNIX_EPOCH.elapsed().context("the clock is before 1970")?.as_millis() as u64;
     let parse = |version| {
         let mut body = body.clone().unwrap_or_else(|| useful(request.api_key, version));
-        ask_for_all(request.api_key, version, &mut body);
+        defaults::fill_in(request.api_key, version, now, &mut body)?;
         json::parse(request, version, &body)
     };
     let version = args.version.map_or_else(|| broker.version_for(request, parse), Ok)?;
     let body = parse(version)?;
     let screen = args.output.view.screen();
-    let findings = warnings::find(request, version, &body);
-    if !findings.missing.is_empty() {
+    let missing = required::find(request, version, &body);
+    if !missing.is_empty() {
         bail!(
             "the request lacks fields that have no safe default\nhelp: {}",
-            findings.missing.join("\nhelp: ")
+            missing.join("\nhelp: ")
         );
-    }
-    // These come first, since the broker may close the connection or never respond.
-    for warning in findings.warnings {
-        warn(&screen.wrap(warning));
     }
     let Some((version, bytes)) = broker.call(request, version, &body)? else {
         warn("sent; brokers do not answer this request\n");
@@ -119,14 +118,5 @@ fn useful(api_key: ApiKey, version: i16) -> Json {
             "clientSoftwareVersion": env!("CARGO_PKG_VERSION"),
         }),
         _ => json!({}),
-    }
-}
-
-/// Sets a missing list of topics to null, which asks for all. This list has no preset, and Kafka's default is an empty one.
-fn ask_for_all(api_key: ApiKey, version: i16, body: &mut Json) {
-    if let (ApiKey::METADATA, 1..) | (ApiKey::OFFSET_FETCH, 2..=7) = (api_key, version)
-        && let Some(fields) = body.as_object_mut()
-    {
-        fields.entry("topics").or_insert(Json::Null);
     }
 }

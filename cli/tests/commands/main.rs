@@ -2,6 +2,7 @@
 
 mod call;
 mod decode;
+mod defaults;
 mod encode;
 mod field;
 mod long;
@@ -14,7 +15,6 @@ mod show;
 mod terminal;
 #[cfg(all(feature = "tls", target_os = "linux"))]
 mod tls;
-mod warnings;
 
 use serde_json::Value as Json;
 use std::io::Write as _;

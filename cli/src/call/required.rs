@@ -1,34 +1,22 @@
-//! Finds the required fields that a request lacks, and warns if it probably does not do what the user wants.
+//! Finds the required fields that a request lacks.
 
 use kafka_codec::api::REQUIRED_FIELDS;
-use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
-use kafka_codec::record::{Batch, Compression};
-use kafka_codec::schema::{FieldId, Kind, MessageSchema, StructSchema};
+use kafka_codec::schema::{MessageSchema, StructSchema};
+use kafka_codec_cli::names;
 use kafka_codec_cli::value::{Object, Value};
-use kafka_codec_cli::{names, records};
 
-const AUTO_CREATION: FieldId = MetadataRequest::allow_auto_topic_creation.id();
-
-/// A line for each field that the user has to set or should set. All elements of an array share one line.
-#[derive(Default)]
-pub(super) struct Findings {
-    /// The advice about each required field that the request lacks.
-    pub(super) missing: Vec<String>,
-    pub(super) warnings: Vec<String>,
-}
-
-/// Checks the body of a request.
-pub(super) fn find(request: &MessageSchema, version: i16, body: &Object) -> Findings {
-    let Some(version) = request.version(version) else { return Findings::default() };
-    let mut search = Search { version, findings: Findings::default() };
+/// Returns a line of advice for each required field that the body of a request lacks. All elements of an array share one line.
+pub(super) fn find(request: &MessageSchema, version: i16, body: &Object) -> Vec<String> {
+    let Some(version) = request.version(version) else { return Vec::new() };
+    let mut search = Search { version, missing: Vec::new() };
     search.visit(request.body, body, "");
-    search.findings
+    search.missing
 }
 
 /// A walk through the fields of a request.
 struct Search {
     version: u8,
-    findings: Findings,
+    missing: Vec<String>,
 }
 
 impl Search {
@@ -38,19 +26,10 @@ impl Search {
             let (id, path) = (of.field_id(index), parent.to_owned() + &names::json_name(of, index));
             let is_in_version = field.versions().contains(self.version);
             match (object.get(index), of.child(field)) {
-                // This default is not in the codec's table, since it does no harm without the name of a topic.
-                (None, _) if id == AUTO_CREATION && names_a_topic(object) => {
-                    let remedy = if is_in_version { "" } else { ", in version 4 or newer" };
-                    let reason = "otherwise, the broker can create a topic whose name is misspelt";
-                    self.warn(&path, &format!("to `false`{remedy}: {reason}"));
-                }
                 (None, _) if is_in_version => {
                     if let Some((_, advice)) = REQUIRED_FIELDS.iter().find(|row| row.0 == id) {
                         let advice = advice.split_once("` ").map_or(*advice, |(_, rest)| rest);
-                        add(
-                            &mut self.findings.missing,
-                            format!("set `{path}` {}", for_json(advice, of)),
-                        );
+                        add(&mut self.missing, format!("set `{path}` {}", for_json(advice, of)));
                     }
                 }
                 (Some(Value::Struct(inner)), Some(child)) => {
@@ -60,21 +39,9 @@ impl Search {
                     let parent = format!("{path}[].");
                     elements(array).for_each(|element| self.visit(child, element, &parent));
                 }
-                (Some(Value::Bytes(bytes)), _)
-                    if field.kind() == Kind::Records
-                        && records::batches(bytes).any(|(_, batch)| lacks_timestamp(&batch)) =>
-                {
-                    let advice = "to the present time, in milliseconds since 1970: \
-                                  a record without a timestamp stops Kafka Streams";
-                    self.warn(&format!("{path}[].timestamp"), advice);
-                }
                 _ => {}
             }
         }
-    }
-
-    fn warn(&mut self, path: &str, advice: &str) {
-        add(&mut self.findings.warnings, format!("warning: set `{path}` {advice}\n"));
     }
 }
 
@@ -92,33 +59,6 @@ fn elements(array: &Value) -> impl Iterator<Item = &Object> {
         Value::Struct(object) => Some(object),
         _ => None,
     })
-}
-
-/// Returns `true` if a Metadata request asks for a topic by its name.
-fn names_a_topic(request: &Object) -> bool {
-    let topics = request.get(MetadataRequest::topics.id().index());
-    topics.into_iter().flat_map(elements).any(|topic| {
-        let name = topic.get(MetadataRequestTopic::name.id().index());
-        matches!(name, Some(Value::Bytes(name)) if !name.is_empty())
-    })
-}
-
-/// Returns `true` if a record has no timestamp, although its format has a field for it. Faults are left to the broker.
-fn lacks_timestamp(batch: &Batch<'_>) -> bool {
-    let Ok(plain) = records::decompress(batch) else { return false };
-    match batch {
-        Batch::Records(batch) => batch
-            .records_in(&plain)
-            .is_ok_and(|all| all.map_while(Result::ok).any(|record| record.timestamp < 0)),
-        Batch::Legacy(message) if message.magic == 0 => false,
-        Batch::Legacy(message) if message.compression() == Compression::None => {
-            message.timestamp < 0
-        }
-        Batch::Legacy(wrapper) => wrapper
-            .messages_in(&plain)
-            .is_ok_and(|all| all.map_while(Result::ok).any(|message| message.timestamp < 0)),
-        _ => false,
-    }
 }
 
 /// Rewrites advice about a field of `of` from Rust to JSON: `None`, the names of its other fields, and numbers such as `30_000`.
