@@ -10,6 +10,7 @@ use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use base64ct::{Base64, Base64UrlUnpadded, Encoding as _};
 use kafka_codec::inspect::{Inner, MASK, Prefix};
 use kafka_codec::schema::{FieldSchema, Kind, MessageSchema, Role, StructSchema};
+use serde::Deserialize as _;
 use serde_json::Value as Json;
 
 /// The member that holds the unknown tagged fields of a structure.
@@ -128,7 +129,8 @@ fn single(
 }
 
 /// Returns the bytes that an object stands for: either `{"base64": "AA=="}`, or a message after its [`Prefix`], such as
-/// `{"message": "ConsumerProtocolAssignment", "version": 0, "body": {}}`.
+/// `{"message": "ConsumerProtocolAssignment", "version": 0, "body": {}}`. The member `statedVersion` sets another
+/// version in the prefix than that of the body.
 ///
 /// # Errors
 /// If the object has another form, or the body does not fit the message.
@@ -160,7 +162,10 @@ pub fn payload(json: &Json) -> Result<Vec<u8>> {
             ensure!(is_same, "{name}: the member `version` of the body has to be {version} too");
             Ok(body)
         }
-        _ => Ok([&version.to_be_bytes()[..], &body].concat()),
+        _ => {
+            let stated = json.get("statedVersion").map_or(Ok(version), i16::deserialize);
+            Ok([&stated.context("statedVersion")?.to_be_bytes()[..], &body].concat())
+        }
     }
 }
 

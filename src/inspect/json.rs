@@ -189,6 +189,9 @@ impl Printer<'_> {
         self.open(false)?;
         self.value("message", &format_args!("\"{}\"", subject.message().name()))?;
         self.value("version", &subject.version())?;
+        if inner.stated_version != subject.version() {
+            self.value("statedVersion", &inner.stated_version)?;
+        }
         self.member(&"body")?;
         if let Some(body) = subject.sections().body {
             self.section(&body, true)?;

@@ -2,10 +2,12 @@
 
 mod again;
 mod meaning;
+mod nested;
 mod places;
 mod read;
 
 pub(super) use again::Unsure;
+pub(super) use nested::Opaque;
 
 use super::units::Size;
 use kafka_codec::record::Compression;
@@ -54,6 +56,8 @@ pub struct Gist {
     pub(super) topic_ids: Vec<Uuid>,
     /// The error with which decoding ended, if the message is malformed.
     pub malformed: Option<kafka_codec::Error>,
+    /// The last subscription, assignment or records in the message that could not be read.
+    pub(super) opaque: Option<Opaque>,
 }
 
 /// An error that a broker reports, for the whole request or parts of it.
@@ -127,6 +131,7 @@ impl Gist {
         (self.session_timeout, self.rebalance_timeout) = (None, None);
         (self.records, self.malformed) = (Records::default(), None);
         (self.is_repeated, self.is_isolated) = (false, false);
+        self.opaque = None;
         self.batches.clear();
         self.transactions.clear();
     }
@@ -178,8 +183,11 @@ impl Gist {
 
     /// Returns the topics and partitions that have no error.
     pub(super) fn partitions(&self) -> impl fmt::Display {
-        let places = &self.places;
-        if places.is_empty() { " nothing".to_owned() } else { places.to_string() }
+        match self.opaque {
+            Some(_) => " an assignment that cannot be read".to_owned(),
+            None if self.places.is_empty() => " nothing".to_owned(),
+            None => self.places.to_string(),
+        }
     }
 
     /// Returns the names of the topics.
@@ -214,6 +222,9 @@ impl fmt::Display for Gist {
         }
         if !self.reason.is_empty() {
             write!(f, " {:?}", self.reason)?;
+        }
+        if let Some(opaque) = self.opaque {
+            write!(f, " ({opaque})")?;
         }
         write!(f, "{}", self.places)?;
         let Records { count, bytes, compression } = self.records;

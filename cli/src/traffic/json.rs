@@ -43,7 +43,8 @@ impl fmt::Display for MessageJson<'_> {
         let errors: Vec<_> =
             self.message.gist.errors.iter().map(|fault| fault.code.name()).collect();
         write!(f, r#","errors":{}"#, serde_json::json!(errors))?;
-        if let Some(fault) = self.message.fault() {
+        let opaque = || Some(self.message.gist.opaque?.to_string());
+        if let Some(fault) = self.message.fault().or_else(opaque) {
             write!(f, r#","fault":{}"#, serde_json::json!(fault))?;
         }
         f.write_str(r#","body":"#)?;

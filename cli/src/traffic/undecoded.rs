@@ -21,6 +21,8 @@ pub struct Undecoded {
     kinds: BTreeMap<(Reason, ApiKey, i16), [u64; 2]>,
     /// The numbers of bytes of requests and responses that belong to no message.
     skipped: [u64; 2],
+    /// The number of messages with a subscription, an assignment or records that could not be read.
+    opaque: u64,
 }
 
 /// The reason why a message could not be decoded completely.
@@ -37,6 +39,7 @@ impl Undecoded {
     pub fn add(&mut self, event: &Event<'_>) {
         match *event {
             Event::Message(message) => {
+                self.opaque += u64::from(message.gist.opaque.is_some());
                 let (Some(ids), Some(reason)) = (message.ids, Reason::of(&message)) else { return };
                 self.messages += 1;
                 let kind = (reason, ids.api_key, message.version);
@@ -81,6 +84,13 @@ impl fmt::Display for Undecoded {
         }
         if others > 0 {
             writeln!(f, "{others:>6} of other APIs and versions")?;
+        }
+        if let count @ 1.. = self.opaque {
+            writeln!(
+                f,
+                "Messages with a subscription, an assignment or records that could not be read: {count}. These are malformed, \
+                 or of a group that has no consumers, as in Kafka Connect."
+            )?;
         }
         let sides = [("Requests", ""), ("Responses", " or their requests")];
         for ((messages, also), bytes) in sides.into_iter().zip(self.skipped) {

@@ -8,6 +8,7 @@ mod groups;
 mod ids;
 mod logins;
 mod nat;
+mod nested;
 mod newer;
 mod proxies;
 mod real;

@@ -9,7 +9,7 @@ use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 /// Returns the standard output and the standard error of `pcap`.
-fn pcap(capture: &[u8], args: &[&str]) -> [String; 2] {
+pub(super) fn pcap(capture: &[u8], args: &[&str]) -> [String; 2] {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kafka-codec"));
     command.args(["pcap", "-"]).args(args);
     let mut child = command
@@ -25,7 +25,7 @@ fn pcap(capture: &[u8], args: &[&str]) -> [String; 2] {
 }
 
 /// Checks that all forms of output contain `text`, with any filter.
-fn assert_reported(capture: &[u8], args: &[&str], text: &str) {
+pub(super) fn assert_reported(capture: &[u8], args: &[&str], text: &str) {
     let choices: [&[&str]; 5] =
         [&[], &["--errors"], &["--filter=topic=a"], &["--filter=group=a"], &["--filter=api=0"]];
     for form in ["lines", "tree", "summary", "json"] {

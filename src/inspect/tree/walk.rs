@@ -117,8 +117,12 @@ pub(super) fn rows_of_inner(
     let split = span.end - inner.len();
     let (below, about) = (guide.child(false), Bytes(span.end - split));
     out.row(below, &"length", &ty, Some(length), span.start..split, &about)?;
-    match inner.1 {
+    match inner.prefix {
         Prefix::None => {}
+        Prefix::Version if inner.stated_version != version => {
+            let about = Version("The fields are those of ", version);
+            out.row(below, &"version", &"int16", Some(&inner.stated_version), split..body, &about)?;
+        }
         Prefix::Version => {
             let about =
                 "Version of the message inside. In keys of brokers, it is the type of the record.";

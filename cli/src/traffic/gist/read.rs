@@ -2,19 +2,16 @@
 
 use super::again;
 use super::meaning::{self, Meaning};
-use super::{Fault, Gist, Places, Records, is_step};
+use super::{Fault, Gist, Places, is_step};
 use crate::traffic::topics::Topics;
-use kafka_codec::api::data::consumer_protocol_assignment::ConsumerProtocolAssignment;
-use kafka_codec::api::data::consumer_protocol_subscription::ConsumerProtocolSubscription;
-use kafka_codec::record::{Batch, Batches};
 use kafka_codec::schema::{MessageSchema, Role};
-use kafka_codec::{ApiKey, Decoder, ErrorCode, EventKind, Message, Uuid};
+use kafka_codec::{ApiKey, Decoder, ErrorCode, EventKind, Uuid};
 use std::borrow::Cow;
 
 /// The values in the fields of a structure.
 #[derive(Clone, Copy, Default)]
 struct Scope<'i> {
-    topic: Option<&'i str>,
+    topic: Option<&'i [u8]>,
     topic_id: Option<Uuid>,
     partition: Option<i32>,
     offset: Option<i64>,
@@ -23,7 +20,7 @@ struct Scope<'i> {
     /// The number of records, if the structure has a field for them.
     records: Option<u64>,
     error: i16,
-    error_message: &'i str,
+    error_message: &'i [u8],
     /// `true` if the topic does not have to be added, since its partitions have been.
     is_shown: bool,
 }
@@ -92,7 +89,7 @@ impl<'i> Walk<'_, 'i> {
         let Self { gist, topics, scopes, depth, .. } = self;
         let scope = scopes.get(*depth).copied().unwrap_or_default();
         if let (Some(id), Some(name)) = (scope.topic_id, scope.topic) {
-            topics.learn(id, name);
+            topics.learn(id, &String::from_utf8_lossy(name));
         }
         let is_place =
             scope.partition.is_some() || scope.topic.is_some() || scope.topic_id.is_some();
@@ -104,7 +101,8 @@ impl<'i> Walk<'_, 'i> {
             gist.transactions.push((format!("{topic}-{partition}"), offset));
         }
         if scope.error != 0 {
-            let fault = gist.fault(ErrorCode::from_code(scope.error), scope.error_message);
+            let message = String::from_utf8_lossy(scope.error_message);
+            let fault = gist.fault(ErrorCode::from_code(scope.error), &message);
             if let Some(topic) = topic {
                 fault.places.add(&topic, scope.partition, None);
             }
@@ -123,12 +121,13 @@ impl<'i> Walk<'_, 'i> {
     fn value(&mut self, meaning: Meaning, kind: EventKind<'i>) {
         let Self { gist, topics, scopes, depth, is_response } = self;
         let Some(scope) = scopes.get_mut(*depth) else { return };
-        let text = match kind {
-            EventKind::Str(_, chunk) => chunk.as_str().unwrap_or_default(),
-            _ => "",
+        let bytes = match kind {
+            EventKind::Str(_, chunk) => chunk.whole().unwrap_or_default(),
+            _ => &[],
         };
+        let text = || String::from_utf8_lossy(bytes);
         match (meaning, kind) {
-            (Meaning::Topic, _) => scope.topic = Some(text).filter(|name| !name.is_empty()),
+            (Meaning::Topic, _) => scope.topic = Some(bytes).filter(|name| !name.is_empty()),
             (Meaning::TopicId, EventKind::Uuid(_, id)) => {
                 scope.topic_id = Some(id).filter(|id| *id != Uuid::ZERO);
                 gist.topic_ids.extend(scope.topic_id);
@@ -136,9 +135,11 @@ impl<'i> Walk<'_, 'i> {
             (Meaning::Partition, EventKind::I32(_, partition)) => scope.partition = Some(partition),
             (Meaning::Offset, EventKind::I64(_, offset @ 0..)) => scope.offset = Some(offset),
             (Meaning::Records, EventKind::Records(_, chunk)) => {
-                let before = gist.records.count;
-                let first = gist.records.add(chunk.bytes);
-                scope.records = Some(gist.records.count - before);
+                let (before, earlier) = (gist.records.count, gist.opaque.take());
+                let first = gist.add_records(chunk, *is_response);
+                // A partition without records is left out, which one with unreadable records must not be.
+                scope.records = Some(gist.records.count - before).filter(|_| gist.opaque.is_none());
+                gist.opaque = gist.opaque.or(earlier);
                 // Producers count offsets from 0.
                 scope.offset = first.filter(|_| *is_response);
                 let partition = scope.partition;
@@ -152,15 +153,15 @@ impl<'i> Walk<'_, 'i> {
                 scope.stable_offset = Some(offset);
             }
             (Meaning::Error, EventKind::I16(_, code)) if code != 0 => scope.error = code,
-            (Meaning::ErrorMessage, _) => scope.error_message = text,
+            (Meaning::ErrorMessage, _) => scope.error_message = bytes,
             (Meaning::Partitions, EventKind::I32(_, partition)) => {
                 scope.is_shown = true;
                 if let Some(topic) = topic(scopes, *depth, topics) {
                     gist.places.add(&topic, Some(partition), None);
                 }
             }
-            (Meaning::Topics, EventKind::Str(..)) => gist.places.add(text, None, None),
-            _ => gist.value(meaning, kind, text),
+            (Meaning::Topics, EventKind::Str(..)) => gist.places.add(&text(), None, None),
+            _ => gist.value(meaning, kind, &text()),
         }
     }
 }
@@ -170,7 +171,7 @@ fn topic<'t>(scopes: &[Scope<'t>], depth: usize, topics: &'t Topics) -> Option<C
     let mut outwards = scopes.get(..=depth)?.iter().rev();
     let scope = outwards.find(|scope| scope.topic.is_some() || scope.topic_id.is_some())?;
     if let Some(name) = scope.topic {
-        return Some(name.into());
+        return Some(String::from_utf8_lossy(name));
     }
     Some(topics.label(scope.topic_id?))
 }
@@ -202,24 +203,9 @@ impl Gist {
             (Meaning::Members, EventKind::Array(_, count @ 2..)) => {
                 add(&mut self.details, &format!("leads {count} members"));
             }
-            (Meaning::Subscription, EventKind::Bytes(_, chunk)) if self.places.is_empty() => {
-                let subscription = nested::<ConsumerProtocolSubscription<'_>>(chunk.bytes);
-                for topic in subscription.iter().flat_map(|subscription| subscription.topics) {
-                    self.places.add(topic, None, None);
-                }
-            }
+            (Meaning::Subscription, EventKind::Bytes(_, chunk)) => self.add_subscription(chunk),
             (Meaning::Assigned, EventKind::Array(..)) => self.is_assignment = true,
-            (Meaning::Assignment, EventKind::Bytes(_, chunk)) => {
-                self.is_assignment = true;
-                let assignment = nested::<ConsumerProtocolAssignment<'_>>(chunk.bytes);
-                let topics =
-                    assignment.iter().flat_map(|assignment| assignment.assigned_partitions);
-                for topic in topics {
-                    for partition in topic.partitions {
-                        self.places.add(topic.topic, Some(partition), None);
-                    }
-                }
-            }
+            (Meaning::Assignment, EventKind::Bytes(_, chunk)) => self.add_assignment(chunk),
             _ => {}
         }
     }
@@ -246,36 +232,4 @@ fn add(text: &mut String, word: &str) {
         text.push(' ');
     }
     text.push_str(word);
-}
-
-/// Decodes a message that follows its version. Clients with newer versions add fields at the end.
-fn nested<'a, M: Message<'a>>(bytes: &'a [u8]) -> Option<M> {
-    let (version, body) = bytes.split_first_chunk()?;
-    let version = i16::from_be_bytes(*version).min(i16::from(M::SCHEMA.versions.last));
-    M::decode(version, body).ok()
-}
-
-impl Records {
-    /// Adds batches. Returns the offset of the first record.
-    fn add(&mut self, bytes: &[u8]) -> Option<i64> {
-        let mut first = None;
-        self.bytes += bytes.len() as u64;
-        for batch in Batches::new(bytes) {
-            let offset = match batch {
-                Ok(Batch::Records(batch)) => {
-                    self.count += u64::try_from(batch.record_count()).unwrap_or(0);
-                    self.compression = Some(batch.compression());
-                    batch.base_offset()
-                }
-                Ok(Batch::Legacy(message)) => {
-                    self.count += 1;
-                    self.compression = Some(message.compression());
-                    message.offset
-                }
-                _ => break,
-            };
-            first = first.or(Some(offset));
-        }
-        first
-    }
 }
