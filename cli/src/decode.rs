@@ -51,8 +51,8 @@ pub(crate) struct Args {
     #[command(flatten)]
     output: Output,
     /// File with a message, with or without its size: raw bytes, hex, base64, an array or a string as a console prints
-    /// it, or a dump of `xxd`, `hexdump`, `tcpdump -X` or Wireshark. Or a log segment, or lines of JSON with the member
-    /// `hex`. It may be compressed [default: standard input]
+    /// it, or a dump of `xxd`, `hexdump`, `tcpdump -X`, Wireshark, ESP-IDF or Zephyr. Or a log segment, or lines of JSON
+    /// with the member `hex`. It may be compressed [default: standard input]
     file: Option<PathBuf>,
 }
 

@@ -3,13 +3,13 @@
 mod dump;
 mod list;
 mod packets;
+mod serial;
 mod string;
-
-pub use packets::packets;
 
 use crate::{hex, text};
 use base64ct::{Base64, Base64UrlUnpadded, Encoding as _};
 use dump::dump;
+use serial::Serial;
 
 /// Returns the bytes that a text stands for, or `None` if it has no known form. Of a text that was cut, as logs do with
 /// long ones, returns the bytes that are complete.
@@ -17,14 +17,33 @@ use dump::dump;
 /// These are the forms:
 /// - hex digits, also with `0x` or `\x` before them, or with `:`, `-` or `,` between the bytes
 /// - the output of `xxd`, `hexdump`, `od`, `tcpdump -X` and `Format-Hex`, and the dumps of Wireshark and Netty
+/// - the hex dumps in the serial logs of ESP-IDF and Zephyr
 /// - lists in hex or decimal, as source code and consoles have them: `[0, 18]`, `<Buffer 00 12>`, `<<0,18>>`
 /// - string literals, with escapes such as `\x00`, `\000` and `\u0000`
 /// - base64
 pub fn parse(text: &str) -> Option<Vec<u8>> {
     let text = text::plain(text);
     let text = text.trim();
-    let bytes = packets(text).map(|messages| messages.concat()).or_else(|| whole(text));
-    bytes.or_else(|| cut(text))
+    if let Some(messages) = packets(text) {
+        return Some(messages.concat());
+    }
+    match serial::read(text) {
+        Serial::Other => whole(text).or_else(|| cut(text)),
+        Serial::Doubtful => dump(text),
+        // Another reading would take a time or a column of text for the bytes.
+        Serial::Damaged(_) | Serial::Messages(_) => None,
+    }
+}
+
+/// Returns the messages in packets as `tcpdump -X` or `tshark -x` print them, or in the hex dumps of a serial log of ESP-IDF or
+/// Zephyr. Returns `None` if the text contains neither.
+///
+/// Other lines and the headers of IP and TCP are left out. A message can take several packets or dumps.
+pub fn packets(text: &str) -> Option<Vec<Vec<u8>>> {
+    packets::packets(text).or_else(|| match serial::read(&text::plain(text)) {
+        Serial::Messages(messages) => Some(messages),
+        _ => None,
+    })
 }
 
 /// Finds the first character that cannot be in hex, and its place in the text, counted from 1. This explains to people why
@@ -36,6 +55,11 @@ pub fn stray(text: &str) -> Option<(usize, char)> {
 
 /// Explains a usual mistake in a text that [`parse`] cannot read, or returns `None` for any other text.
 pub fn mistake(text: &str) -> Option<&'static str> {
+    match serial::read(&text::plain(text)) {
+        Serial::Damaged(mistake) => return Some(mistake),
+        Serial::Doubtful => return Some(serial::DAMAGED_ROW),
+        Serial::Messages(_) | Serial::Other => {}
+    }
     if dump::has_offsets(text) || text.lines().any(|line| line == "*") {
         Some(
             "the dump lacks lines, or is not of bytes in hex: use `xxd`, `hexdump -C` or `od -v -tx1`",

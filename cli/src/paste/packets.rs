@@ -6,7 +6,7 @@ use crate::traffic;
 /// Returns the messages in packets as `tcpdump -X` or `tshark -x` print them, or `None` if the text contains no such packets.
 ///
 /// The lines between the packets and the headers of IP and TCP are left out. A message can take several packets.
-pub fn packets(text: &str) -> Option<Vec<Vec<u8>>> {
+pub(super) fn packets(text: &str) -> Option<Vec<Vec<u8>>> {
     let mut packets: Vec<String> = Vec::new();
     let mut is_copy = false;
     for row in text.lines().map(str::trim) {

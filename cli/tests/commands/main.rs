@@ -10,6 +10,7 @@ mod metadata;
 mod pcap;
 mod records;
 mod saved;
+mod serial;
 mod show;
 #[cfg(target_os = "linux")]
 mod terminal;
