@@ -1,4 +1,10 @@
 //! EndTxn (key 26): commits or aborts a transaction (KIP-98).
+//!
+//! [`EndTxnRequest`] has no `Default`, which would abort the transaction. Write it with [`compose!`](crate::compose!).
+//!
+//! From Kafka 4.0 on, `call` and `send` choose version 5, which gives the producer a new epoch. So take the producer id and epoch
+//! for the next transaction from the response, unless they are -1, and begin its sequence numbers at 0. With the old epoch, that
+//! transaction fails with PRODUCER_FENCED.
 
 pub use request::*;
 pub use response::*;
@@ -7,14 +13,8 @@ mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Tells the transaction coordinator to finish the running transaction.
-        ///
-        /// Version 5, which `call` and `send` choose from Kafka 4.0 on, always raises the producer epoch
-        /// (KIP-890). So take the producer id and epoch for the next transaction from the response,
-        /// unless they are -1, and begin its sequence numbers at 0. With the old epoch, that
-        /// transaction fails with PRODUCER_FENCED.
-        ///
-        /// The struct has no `Default`, which would abort the transaction. Write it with `compose!`.
+        /// Tells the coordinator to finish the running transaction. Version 5 raises the producer
+        /// epoch (KIP-890), so a next transaction with the old one fails with PRODUCER_FENCED.
         #[api(26, Request, response = super::EndTxnResponse, versions = 0..=5, flexible = 3..)]
         #[listeners(broker)]
         #[has_default(false)]

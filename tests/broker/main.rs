@@ -21,6 +21,7 @@
 mod batches;
 mod calls;
 mod clients;
+mod cluster;
 mod compaction;
 mod constructors;
 mod defaults;
@@ -32,10 +33,12 @@ mod leaders;
 mod logins;
 mod names;
 mod offsets;
+mod power_cut;
 mod retention;
 mod settings;
 mod sweep;
 mod topic;
+mod transactions;
 mod upload;
 
 use kafka_codec::session::io::{Connection, StdStream};
