@@ -80,8 +80,10 @@ struct ListedTopic {
     partition_count: i32,
     /// `true` if a partition has no leader.
     has_leaderless: bool,
-    /// `true` if a partition has a lower leader epoch than before.
-    has_outdated: bool,
+    /// `true` if a partition has a leader.
+    has_leader: bool,
+    /// `true` if the response describes an earlier state of the topic than the client knows.
+    seems_outdated: bool,
     /// The partition that the response is at.
     index: i32,
     leader: Option<NodeId>,
@@ -320,12 +322,16 @@ impl MetadataRequest {
 
     /// Passes the leader of the partition that the response is at on to the parts, unless it has been replaced.
     fn take_leader(&mut self, client: &mut Client<'_>, topic: TopicId) {
-        self.current.is_outdated = self.is_outdated(client, topic);
+        let ListedTopic { index, leader, epoch, .. } = self.current;
+        let has_lower_epoch = self.has_lower_epoch(client, topic);
+        self.current.has_leader |= leader.is_some();
+        self.current.seems_outdated |= has_lower_epoch;
+        // Without a leader, the partition may be led by a broker that an outdated list lacks, and that nobody has asked.
+        self.current.is_outdated =
+            has_lower_epoch && !(leader.is_some() && self.have_others_agreed(client, topic));
         if self.current.is_outdated {
-            self.current.has_outdated = true;
             return;
         }
-        let ListedTopic { index, leader, epoch, .. } = self.current;
         let epoch = epoch.unwrap_or(-1);
         if let Some(hooks) = client.optional.consumer {
             (hooks.set_leader)(client, topic, index, leader, epoch);
@@ -354,8 +360,16 @@ impl MetadataRequest {
     /// Ends the refresh of the topic that the response is at.
     fn complete(&mut self, client: &mut Client<'_>, topic: TopicId) {
         let ListedTopic {
-            error, partition_count: count, has_leaderless, has_outdated, sticky, ..
+            error,
+            partition_count: count,
+            has_leaderless,
+            has_leader,
+            seems_outdated,
+            sticky,
+            ..
         } = core::mem::take(&mut self.current);
+        let has_outdated =
+            seems_outdated && !(has_leader && self.have_others_agreed(client, topic));
         let error =
             if has_outdated { ErrorCode::FencedLeaderEpoch } else { ErrorCode::from_code(error) };
         let needs_confirmation =
@@ -418,8 +432,9 @@ impl MetadataRequest {
         };
         cx.topics.end_refresh(topic, failures, refusal, next_at);
         if has_outdated {
-            // All brokers get their turn.
-            cx.topics.set_informant(topic, cx.brokers.after(self.source), self.source.is_some());
+            // All brokers get their turn. One that knows no leader may list only itself, and would then count with each retry.
+            let agrees = self.source.is_some() && has_leader;
+            cx.topics.set_informant(topic, cx.brokers.after(self.source), agrees);
         } else {
             let witness = cx.brokers.witness(self.source).filter(|_| needs_confirmation);
             cx.topics.set_witness(topic, witness);

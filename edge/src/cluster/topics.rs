@@ -67,7 +67,7 @@ pub(crate) struct Topic {
     informant: Option<NodeId>,
     /// `true` if that broker is only a *witness*: nothing speaks against the last response, which it is asked to confirm.
     is_witness: bool,
-    /// The number of brokers in a row that have named a lower leader epoch than the client knows.
+    /// The number of brokers in a row that have named a leader, and an earlier state of the topic than the client knows.
     outdated_brokers: u8,
     /// `true` if the metadata is from the store, and no broker has confirmed it since.
     is_recalled: bool,
@@ -387,7 +387,8 @@ impl<'d> Topics<'d> {
         self.informant(id).is_none_or(|informant| node == Some(informant))
     }
 
-    /// Has a refresh repeated at `informant`, if there is one. `is_outdated` is `true` if a known broker has named a lower leader epoch.
+    /// Has a refresh repeated at `informant`, if there is one. `is_outdated` is `true` if the last response counts among the
+    /// [`outdated_brokers`](Self::outdated_brokers).
     pub(crate) fn set_informant(
         &mut self,
         id: TopicId,
@@ -426,7 +427,7 @@ impl<'d> Topics<'d> {
         }
     }
 
-    /// Returns the number of brokers in a row that have named a lower leader epoch.
+    /// Returns the number of brokers in a row that have named a leader, and an earlier state of the topic than the client knows.
     pub(crate) fn outdated_brokers(&self, id: TopicId) -> u8 {
         self.get(id).map_or(0, |topic| topic.outdated_brokers)
     }

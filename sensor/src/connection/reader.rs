@@ -293,10 +293,12 @@ impl Reader for Inbox<'_> {
 /// A lower leader epoch comes from a broker with outdated metadata, or from a cluster that was restored from a backup. As in
 /// kafka-edge, it counts only once all brokers have named one. They are asked in the order of their ids, so the route's node id
 /// tells how far that has got, also after a restart.
+///
+/// A response without a leader never completes the round, since its list of brokers can lack the one that leads by now.
 impl Inbox<'_> {
-    /// Returns `true` if a Metadata response lists no broker that has yet to be asked.
+    /// Returns `true` if a Metadata response names a leader, and lists no broker that has yet to be asked.
     fn have_all_agreed(&self, response: &Response) -> bool {
-        self.saved.asks_all() && response.witness.is_none()
+        self.saved.asks_all() && response.witness.is_none() && response.has_leader()
     }
 
     /// Acts on metadata with a lower leader epoch. Returns `false` if another broker has to be asked next.
@@ -306,7 +308,12 @@ impl Inbox<'_> {
         config: &Config<'_>,
         host: &[u8],
     ) -> Result<bool, Cause> {
-        connection.response.leader = connection.response.witness;
+        let (has_leader, witness) = (connection.response.has_leader(), connection.response.witness);
+        if witness.is_none() {
+            // The round may have left out brokers that this list lacks, so it begins again.
+            self.saved.set_asks_all(false);
+        }
+        connection.response.leader = witness;
         let knowledge = connection.follow_leader(&mut self.saved.route, config, host)?;
         self.saved.set_asks_all(true);
         if knowledge == Some(Knowledge::Leader) {
@@ -314,7 +321,10 @@ impl Inbox<'_> {
             self.saved.route.node_id = self.saved.route.node_id.wrapping_add(1);
             self.saved.route.set_versions(None);
             connection.surprises = 0;
-            self.attempts.end_backoff();
+            // Without a leader, the rounds repeat, so they have to keep their backoff.
+            if has_leader {
+                self.attempts.end_backoff();
+            }
         }
         connection.command_knowledge = Knowledge::Nothing;
         self.attempts.cause = Cause::Broker(ErrorCode::FencedLeaderEpoch);

@@ -110,6 +110,11 @@ impl Response {
         let partition = partition.ok_or(MISSING_TOPIC)?;
         Ok(Log { cluster: self.cluster, topic_id: self.topic_id, partition })
     }
+
+    /// Returns `true` if Metadata has named a leader for the partition.
+    pub(super) fn has_leader(&self) -> bool {
+        self.leader.is_some_and(|leader| leader >= 0)
+    }
 }
 
 impl Connection {

@@ -54,6 +54,18 @@ impl Device {
     fn elect_unclean(&self, keep: i64) {
         self.cluster.elect_unclean(COMMANDS, self.partition as i32, keep);
     }
+
+    /// Isolates a broker at a time when the others are down, so that it goes on listing only itself, and no leader.
+    fn strand(&self, node: i32, lasts: Duration) {
+        self.cluster.strike(node, Effect::Restart, MINUTE);
+        for other in (1..=3).filter(|other| *other != node) {
+            self.cluster.strike(other, Effect::Restart, 3 * MINUTE);
+        }
+        self.cluster.advance(2 * MINUTE);
+        assert_eq!(self.cluster.leader(COMMANDS, self.partition as i32), None);
+        self.cluster.strike(node, Effect::Isolate, lasts);
+        self.cluster.advance(2 * MINUTE);
+    }
 }
 
 #[test]
@@ -113,6 +125,45 @@ fn outdated_metadata_repeats_no_command() {
     let outdated = Cause::Broker(ErrorCode::FencedLeaderEpoch);
     assert_eq!(device.try_wake(None), (vec![], Err(outdated)));
     device.cluster.advance(2 * MINUTE);
+    assert_eq!(device.post("b", 0..1), device.wake(None));
+}
+
+#[test]
+fn a_broker_that_lists_only_itself_and_no_leader_repeats_no_command() {
+    for node in 1..=3 {
+        let device = Device::new(ALL);
+        device.strand(node, 10 * DAY);
+        let (expected, mut received) = (device.post("a", 0..6), Vec::new());
+        for _ in 0..320 {
+            device.cluster.advance(10 * MINUTE);
+            received.extend(device.wake(None));
+        }
+        assert_eq!(received, expected);
+    }
+}
+
+#[test]
+fn a_broker_that_catches_up_in_steps_does_not_stand_for_the_others() {
+    let device = Device::new(ALL);
+    let cluster = &device.cluster;
+    device.strand(3, DAY);
+    let earlier = cluster.back_up();
+    device.strike_leader(Effect::MoveLeaders, DAY);
+    assert_eq!(device.post("a", 0..6), device.wake(None));
+    let ask_only_broker_3 = || {
+        let link = &mut Link::new(cluster);
+        link.blocked_ports = vec![9_092, 9_093];
+        receive(&mut boot(&ALL, &device.flash), link, device.partition, 256, 10 * MINUTE).0
+    };
+    assert_eq!(ask_only_broker_3(), [""; 0]);
+
+    // Broker 3 now lists all brokers and a leader, but still lacks the last election.
+    cluster.advance(DAY);
+    let present = cluster.back_up();
+    cluster.restore(&earlier);
+    cluster.strike(3, Effect::Isolate, DAY);
+    cluster.restore(&present);
+    assert_eq!(ask_only_broker_3(), [""; 0]);
     assert_eq!(device.post("b", 0..1), device.wake(None));
 }
 

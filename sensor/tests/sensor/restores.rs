@@ -41,6 +41,37 @@ fn a_restored_cluster_is_reported_and_read_again() {
 }
 
 #[test]
+fn a_restored_cluster_is_reported_once_its_partition_has_a_leader() {
+    for brokers in [2, 3] {
+        let (cluster, flash) = (cluster_with(Settings { brokers, ..Settings::default() }), chip());
+        cluster.create_topic(COMMANDS, 1);
+        post(&cluster, 0, &["old"]);
+        // In the backup, only this broker is in sync.
+        cluster.strike(2, Effect::Lag, MINUTE);
+        cluster.elect_unclean(COMMANDS, 0, 1);
+        let (leader, backup) = (cluster.leader(COMMANDS, 0).unwrap(), cluster.back_up());
+        cluster.advance(MINUTE);
+        (0..5).for_each(|_| cluster.elect_unclean(COMMANDS, 0, 1));
+        post(&cluster, 0, &["lost"]);
+        assert_eq!(obey(&cluster, &flash, MINUTE).0, ["old", "lost"]);
+
+        cluster.strike(leader, Effect::Restart, 20 * MINUTE);
+        cluster.restore(&backup);
+        assert_eq!(cluster.leader(COMMANDS, 0), None);
+        let before = cluster.requests(ApiKey::METADATA);
+        let no_leader = Cause::Broker(ErrorCode::LeaderNotAvailable);
+        assert_eq!(obey(&cluster, &flash, 10 * MINUTE), (vec![], Err(no_leader)));
+        // The sensor backs off.
+        let asked = cluster.requests(ApiKey::METADATA) - before;
+        assert!(asked < 60 * u64::from(brokers), "{asked}");
+
+        cluster.advance(10 * MINUTE);
+        post(&cluster, 0, &["a", "b"]);
+        assert_eq!(obey(&cluster, &flash, MINUTE).0, ["Truncated -1", "old", "a", "b"]);
+    }
+}
+
+#[test]
 fn the_round_ends_after_the_highest_possible_broker_id() {
     let (cluster, flash) = with_restored_cluster(Settings::default(), true);
     cluster.add_broker(i32::MAX, "localhost", 9_099);

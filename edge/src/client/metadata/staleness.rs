@@ -19,17 +19,20 @@ impl Client<'_> {
 
 impl MetadataRequest {
     /// Returns `true` if the partition that the response is at has a lower leader epoch than the client knows.
-    ///
-    /// Without topic ids, or after a cluster was restored from a backup, the epochs can also begin again. So a lower one counts
-    /// once all brokers have named one.
-    pub(super) fn is_outdated(&self, client: &Client<'_>, topic: TopicId) -> bool {
+    pub(super) fn has_lower_epoch(&self, client: &Client<'_>, topic: TopicId) -> bool {
         let index = self.current.index;
         let consumed =
             client.optional.consumer.map(|hooks| (hooks.leader_epoch)(client, topic, index));
         let known = client.producer.sender().leader_epoch(topic, index).max(consumed.unwrap_or(-1));
-        let is_unanimous =
-            u32::from(client.cx.topics.outdated_brokers(topic)) + 1 >= self.broker_count;
-        self.current.epoch.is_some_and(|epoch| (0..known).contains(&epoch)) && !is_unanimous
+        self.current.epoch.is_some_and(|epoch| (0..known).contains(&epoch))
+    }
+
+    /// Returns `true` if all other brokers that the response lists have sent metadata that seemed outdated.
+    ///
+    /// Without topic ids, or after a cluster was restored from a backup, the epochs can also begin again. So a lower one counts
+    /// once all brokers have named one.
+    pub(super) fn have_others_agreed(&self, client: &Client<'_>, topic: TopicId) -> bool {
+        u32::from(client.cx.topics.outdated_brokers(topic)) + 1 >= self.broker_count
     }
 
     /// Returns `true` if the response is the periodic refresh of a topic that is being read. A replaced leader serves Fetch

@@ -84,6 +84,47 @@ fn outdated_metadata_repeats_no_command() {
     }
 }
 
+/// Returns a cluster whose broker 3 was isolated while the others were down, so that it lists only itself, and no leader.
+fn with_stranded_broker(lasts: Duration) -> Cluster {
+    let cluster = cluster(3, 1);
+    cluster.strike(3, Effect::Restart, MINUTE);
+    [1, 2].iter().for_each(|node| cluster.strike(*node, Effect::Restart, 3 * MINUTE));
+    cluster.advance(2 * MINUTE);
+    assert_eq!(cluster.leader(TOPIC, 0), None);
+    cluster.strike(3, Effect::Isolate, lasts);
+    cluster.advance(2 * MINUTE);
+    cluster
+}
+
+#[test]
+fn a_broker_that_lists_only_itself_and_no_leader_repeats_no_command() {
+    for catches_up_in_steps in [true, false] {
+        let (cluster, disk) = (with_stranded_broker(10 * MINUTE), &mut Disk::default());
+        let (caught_up_at, earlier) = (cluster.now() + 8 * MINUTE, cluster.back_up());
+        strike_leader(&cluster, Effect::MoveLeaders);
+        append(&cluster, 0, "a b");
+        assert_eq!(wake::<1>(&cluster, disk, Selection::new()), ["a", "b"]);
+
+        let mut rig = Rig::boot::<1>(&cluster, Options::new("localhost:9094"), Some(disk));
+        rig.device.blocked_ports = vec![9_092, 9_093];
+        let mut commands = rig.subscribe(Selection::new());
+        assert_eq!(rig.read_for(&mut commands, 5 * MINUTE), NOTHING);
+        let causes = rig.causes();
+        cluster.advance(caught_up_at - cluster.now());
+        if catches_up_in_steps {
+            // Broker 3 now lists all brokers and a leader, but still lacks the last election.
+            let present = cluster.back_up();
+            cluster.restore(&earlier);
+            cluster.strike(3, Effect::Isolate, DAY);
+            cluster.restore(&present);
+        }
+        rig.device.blocked_ports.clear();
+        append(&cluster, 0, "c");
+        assert_eq!(rig.read_for(&mut commands, 10 * MINUTE), ["c"]);
+        assert!(causes.contains(&Cause::Refused(ErrorCode::FencedLeaderEpoch)));
+    }
+}
+
 #[test]
 fn a_new_topic_or_cluster_begins_its_epochs_again() {
     for (has_topic_ids, is_new_cluster) in [(true, false), (true, true), (false, false)] {
@@ -162,6 +203,35 @@ fn a_restored_cluster_is_reported_and_read_again() {
         let mut rig = Rig::boot::<1>(&cluster, OPTIONS, Some(disk));
         let mut commands = rig.subscribe(Selection::new());
         assert_eq!(rig.catch_up(&mut commands), NOTHING);
+    }
+}
+
+#[test]
+fn a_restored_partition_is_reported_once_it_has_a_leader() {
+    for partitions in [1, 2] {
+        let cluster = cluster(3, partitions);
+        let mut rig = Rig::without_store::<2>(&cluster, OPTIONS);
+        let (kafka, mut commands) = (rig.device.kafka, rig.subscribe(Selection::new()));
+        append(&cluster, 0, "old");
+        // In the backup, only broker 2 is in sync for partition 0.
+        cluster.strike(2, Effect::Lag, MINUTE);
+        cluster.elect_unclean(TOPIC, 0, 1);
+        let backup = cluster.back_up();
+        cluster.advance(MINUTE);
+        (0..5).for_each(|_| cluster.elect_unclean(TOPIC, 0, 1));
+        append(&cluster, 0, "lost");
+        assert_eq!(rig.catch_up(&mut commands), ["old", "lost"]);
+
+        cluster.strike(2, Effect::Restart, 20 * MINUTE);
+        cluster.restore(&backup);
+        assert_eq!(cluster.leader(TOPIC, 0), None);
+        assert_eq!(rig.read_for(&mut commands, 10 * MINUTE), NOTHING);
+        if partitions == 2 {
+            // The other partition does not wait for this one.
+            kafka.try_send(TOPIC, Record { partition: Some(1), ..Record::new(b"other") }).unwrap();
+            assert_eq!(rig.read_for(&mut commands, 5 * MINUTE), ["other"]);
+        }
+        assert_eq!(rig.read_for(&mut commands, 12 * MINUTE), [MISSED, "old"]);
     }
 }
 
