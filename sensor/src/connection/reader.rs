@@ -48,9 +48,6 @@ pub(crate) trait Reader {
     /// Prepares the route for a new connection. `number` differs from one connection to the next.
     fn prepare_route(&mut self, config: &Config<'_>, number: u32);
 
-    /// Returns `true` while the route leads to another broker only to check that the leader has not been replaced.
-    fn is_checking(&self) -> bool;
-
     /// Ends the current receive loop.
     fn end_loop(&mut self);
 
@@ -112,11 +109,10 @@ impl Reader for Inbox<'_> {
     }
 
     fn skip_address(&mut self, config: &Config<'_>) {
-        let is_checking = self.is_checking();
         let route = &mut self.saved.route;
         match self.usual_turn.take() {
             // Nothing speaks against the leader, and a firewall may hide all other brokers. The next check tries another one.
-            Some(turn) if is_checking => (route.turn, route.tries_leader) = (turn, true),
+            Some(turn) if !route.tries_leader => (route.turn, route.tries_leader) = (turn, true),
             _ => route.skip(config),
         }
     }
@@ -128,10 +124,6 @@ impl Reader for Inbox<'_> {
             self.usual_turn = Some(core::mem::replace(&mut route.turn, turn));
             route.skip(config);
         }
-    }
-
-    fn is_checking(&self) -> bool {
-        self.usual_turn.is_some() && !self.saved.route.tries_leader
     }
 
     fn end_loop(&mut self) {

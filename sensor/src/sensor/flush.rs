@@ -18,8 +18,6 @@ use kafka_codec::session::sasl::Mechanism;
 
 /// The wait of a party that has no work.
 const NEVER: u32 = u32::MAX;
-/// A check of the leader gets the request timeout divided by this, since the commands wait for it.
-const CHECK_TIMEOUT_DIVISOR: u32 = 4;
 
 /// The phases of a flush.
 ///
@@ -108,7 +106,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             self.fail(now, cause, reader.as_deref_mut());
             next
         });
-        let (config, timeout_ms) = (self.outbox.config, self.timeout_ms(reader.as_deref()));
+        let (config, timeout_ms) = (self.outbox.config, self.outbox.config.request_timeout_ms);
         match next {
             Next::Connect => {
                 let route = match (self.connection().map(Connection::party), reader) {
@@ -127,14 +125,6 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             Next::Sleep(millis) => Action::Sleep { millis },
             Next::Done => Action::Done,
         }
-    }
-
-    /// Returns the time for each step on the connection.
-    fn timeout_ms(&self, reader: Option<&dyn Reader>) -> u32 {
-        let timeout_ms = self.outbox.config.request_timeout_ms;
-        let is_check = self.connection().is_some_and(|own| own.party() == Party::Commands)
-            && reader.is_some_and(Reader::is_checking);
-        if is_check { timeout_ms.div_ceil(CHECK_TIMEOUT_DIVISOR) } else { timeout_ms }
     }
 
     fn advance(
@@ -167,7 +157,6 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         mut input: &[u8],
         mut reader: Option<&mut (dyn Reader + '_)>,
     ) -> Result<Option<Next>, Cause> {
-        let timeout_ms = self.timeout_ms(reader.as_deref());
         let Phase::Connected { connection, .. } = &mut self.phase else { return Ok(None) };
         if !input.is_empty() {
             self.silence = None;
@@ -186,7 +175,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             }
             match result? {
                 Input::Incomplete => {
-                    let timeout = Timer::start(now, timeout_ms);
+                    let timeout = Timer::start(now, self.outbox.config.request_timeout_ms);
                     let left = self.silence.get_or_insert(timeout).left(now);
                     return Ok(Some(Next::Read(left.ok_or(Cause::TimedOut)?)));
                 }

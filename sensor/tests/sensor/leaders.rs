@@ -225,6 +225,26 @@ fn a_sensor_that_only_receives_asks_another_broker_from_time_to_time() {
 }
 
 #[test]
+fn a_slow_modem_finds_the_new_leader() {
+    for seconds in [8, 25] {
+        let device = Device::new(ALL);
+        let poll = || {
+            let link = &mut Link::new(&device.cluster);
+            link.connect_time = Duration::from_secs(seconds);
+            device.cluster.advance(10 * MINUTE);
+            let sensor = &mut boot(&ALL, &device.flash);
+            let (commands, result) = receive(sensor, link, device.partition, 256, 2 * MINUTE);
+            assert_eq!(result, Ok(()));
+            commands
+        };
+        (0..100).for_each(|_| assert_eq!(poll(), [""; 0]));
+        device.strike_leader(Effect::Isolate, 10 * DAY);
+        let expected = device.post("a", 0..1);
+        assert_eq!((0..320).map(|_| poll()).find(|commands| !commands.is_empty()), Some(expected));
+    }
+}
+
+#[test]
 fn only_the_topic_of_the_readings_is_created() {
     let cluster = Cluster::new(Settings { creates_topics: true, ..Settings::default() });
     let sensor = &mut boot(&CONFIG, &chip());
@@ -235,7 +255,7 @@ fn only_the_topic_of_the_readings_is_created() {
 }
 
 #[test]
-fn a_check_of_the_leader_tries_one_hidden_broker_briefly() {
+fn a_check_of_the_leader_tries_only_one_hidden_broker() {
     let device = Device::new(ALL);
     device.wake(None);
     let leader = device.cluster.leader(COMMANDS, device.partition as i32).unwrap();
@@ -249,8 +269,29 @@ fn a_check_of_the_leader_tries_one_hidden_broker_briefly() {
         let received = receive(&mut boot(&ALL, &device.flash), link, device.partition, 256, MINUTE);
         let took = (device.cluster.now() - start).as_secs();
         assert_eq!(received, (expected, Ok(())));
-        assert!(took < 9, "{took} s");
+        assert!(took <= 31, "{took} s");
         checks += u32::from(took > 0);
     }
     assert!(checks > 1, "{checks}");
+}
+
+#[test]
+fn a_check_that_takes_a_whole_wake_delays_commands_only_until_the_next_one() {
+    let device = Device::new(ALL);
+    device.wake(None);
+    let leader = device.cluster.leader(COMMANDS, device.partition as i32).unwrap();
+    let (mut expected, mut failures) = (Vec::new(), 0);
+    for _ in 0..320 {
+        device.cluster.advance(10 * MINUTE);
+        expected.extend(device.post("a", 0..1));
+        let (sensor, link) = (&mut boot(&ALL, &device.flash), &mut Link::new(&device.cluster));
+        link.blocked_ports =
+            (1..=3).filter(|node| *node != leader).map(|node| 9_091 + node as u16).collect();
+        match receive(sensor, link, device.partition, 256, Duration::from_secs(20)) {
+            (commands, Ok(())) => assert_eq!(commands, std::mem::take(&mut expected)),
+            (_, Err(_)) => failures += 1,
+        }
+        assert!(expected.len() <= 2, "{expected:?}");
+    }
+    assert!((1..20).contains(&failures), "{failures}");
 }

@@ -137,6 +137,8 @@ pub(crate) struct Link<'c> {
     pub(crate) reads_slowly: bool,
     /// The ports to which a firewall drops all packets.
     pub(crate) blocked_ports: Vec<u16>,
+    /// The time that the modem takes to connect.
+    pub(crate) connect_time: Duration,
     pub(crate) writes: usize,
     pub(crate) on_write: Option<Box<dyn FnMut() + 'c>>,
 }
@@ -152,6 +154,7 @@ impl<'c> Link<'c> {
             interrupted_write: None,
             reads_slowly: false,
             blocked_ports: Vec::new(),
+            connect_time: Duration::ZERO,
             writes: 0,
             on_write: None,
         }
@@ -209,10 +212,14 @@ impl Modem for Link<'_> {
 
     fn connect(&mut self, host: &str, port: u16) -> io::Result<()> {
         assert!(self.stream.is_none(), "the last connection is still open");
-        if host == "blackhole" || self.blocked_ports.contains(&port) {
+        if host == "blackhole"
+            || self.blocked_ports.contains(&port)
+            || self.connect_time > self.timeout
+        {
             self.cluster.advance(self.timeout);
             return Err(io::ErrorKind::TimedOut.into());
         }
+        self.cluster.advance(self.connect_time);
         self.stream = Some(self.cluster.try_connect(&format!("{host}:{port}"))?);
         Ok(())
     }
