@@ -389,6 +389,8 @@ part_wide() {
     for seed in 17022 22279 74471 90201 94158; do
         run_wide "$seed..$((seed + 1))" --without BusyChip | sed -n '/ x /p;$p'
     done
+    # In this one, the first Metadata response after a restart is outdated, and records with keys have to wait.
+    run_wide 2120..2121 | sed -n '/ x /p;$p'
 }
 
 # The same in 100,000 worlds, and in 2,000 with the client built with `std`, as on a host.

@@ -375,8 +375,10 @@ impl MetadataRequest {
         let needs_confirmation =
             error == ErrorCode::None && count > 0 && self.needs_confirmation(client, topic);
         self.has_subscribed |= client.consumer.assignment().is_subscribed(topic);
+        // The producer routes keys by the count in the table of topics, so it must not go on after a response that leaves that as it is.
+        let count = if error == ErrorCode::None { count } else { 0 };
         client.producer.handle_metadata(&mut client.cx, topic, count, &sticky);
-        if error == ErrorCode::None && count > 0 {
+        if count > 0 {
             if client.cx.topics.partition_count(topic) != count {
                 client.member.handle_topic_resized(topic);
             }

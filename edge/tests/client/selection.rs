@@ -4,6 +4,7 @@ mod caught_up;
 mod choosing;
 mod keys;
 mod leaders;
+mod outdated;
 mod recreated;
 mod seeking;
 mod skipped;
