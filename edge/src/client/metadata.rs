@@ -23,7 +23,7 @@ use kafka_codec::api::metadata::{
 };
 use kafka_codec::pinned::{self, Nullable, StrBytes};
 use kafka_codec::session::client_rules::ClusterKind;
-use kafka_codec::{ApiKey, ErrorCode, EventKind, compose};
+use kafka_codec::{ApiKey, ErrorCode, EventKind, Uuid, compose};
 
 static METADATA: Api<metadata::MetadataRequest<'_>, 4, 7> = api();
 
@@ -75,6 +75,8 @@ pub(super) struct MetadataRequest {
 struct ListedTopic {
     name: Fingerprint,
     error: i16,
+    /// `true` if the response has the topic id that the client knows.
+    has_known_uuid: bool,
     /// `None` until its partitions begin, or if the client no longer has it.
     id: Option<TopicId>,
     partition_count: i32,
@@ -247,10 +249,11 @@ impl MetadataRequest {
             }
             EventKind::Uuid(MetadataResponseTopic::topic_id, uuid) => {
                 let Context { topics, strings, .. } = &mut client.cx;
-                if let Some(topic) = topics.named(strings, self.current.name)
-                    && topics.set_uuid(topic, uuid)
-                {
+                let Some(topic) = topics.named(strings, self.current.name) else { return };
+                if topics.set_uuid(topic, uuid) {
                     client.forget_leader_epochs(topic);
+                } else {
+                    self.current.has_known_uuid = uuid != Uuid::ZERO;
                 }
             }
             EventKind::Array(field, count) if field == MetadataResponseTopic::partitions => {
@@ -271,6 +274,9 @@ impl MetadataRequest {
         self.unanswered = None;
         let Some(topic) = current.id else { return };
 
+        // Kafka never removes partitions, so a lower number is like a lower leader epoch.
+        current.seems_outdated = current.has_known_uuid
+            && (1..cx.topics.partition_count(topic)).contains(&current.partition_count);
         cx.topics.begin_leaders(topic, count);
         // New partitions get their slots now, so that this response already gives them their leaders.
         if let Some(hooks) = client.optional.consumer {

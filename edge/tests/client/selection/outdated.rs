@@ -88,6 +88,23 @@ fn an_outdated_response_does_not_renew_the_number_of_partitions_with_a_store() {
 }
 
 #[test]
+fn a_broker_that_has_missed_new_partitions_does_not_lower_their_number() {
+    for mut disk in [None, Some(Disk::default())] {
+        let cluster = with_other_topic();
+        // Broker 1 then misses no election, so its leader epochs are right.
+        cluster.strike(1, Effect::MoveLeaders, DAY);
+        cluster.strike(1, Effect::Isolate, DAY);
+        cluster.add_partitions(TOPIC, 2);
+        let mut rig = Rig::boot::<8>(&cluster, BOTH, disk.as_mut());
+        rig.device.blocked_ports = vec![9_092];
+        let mut commands = rig.subscribe(Selection::new());
+        assert_eq!(rig.catch_up(&mut commands), NOTHING);
+        send_keys_behind_firewall(&mut rig, &mut commands);
+        assert_keys(&cluster);
+    }
+}
+
+#[test]
 fn keys_follow_a_topic_that_really_has_fewer_partitions() {
     let cases = [1, 3].into_iter().flat_map(|count| [(count, false), (count, true)]);
     for (brokers, is_restored) in cases {
