@@ -5,6 +5,7 @@
 mod broker;
 mod device;
 mod embassy;
+mod large;
 mod link;
 mod readme;
 mod services;
@@ -12,6 +13,7 @@ mod simulated;
 mod steps;
 mod tls;
 mod update;
+mod wakes;
 mod writer;
 
 #[allow(unreachable_pub, reason = "the tutorial's code is written for a library")]
