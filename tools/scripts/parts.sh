@@ -389,7 +389,7 @@ part_wide() {
     for seed in 17022 22279 74471 90201 94158; do
         run_wide "$seed..$((seed + 1))" --without BusyChip | sed -n '/ x /p;$p'
     done
-    # In this one, the first Metadata response after a restart is outdated, and records with keys have to wait.
+    # In this one, a topic is recreated without an id, so its metadata seems outdated, and records with keys have to wait.
     run_wide 2120..2121 | sed -n '/ x /p;$p'
 }
 
