@@ -20,6 +20,8 @@ def extract(checkout: Path, directory: Path) -> dict[str, Path]:
         functions: dict[str, Path] = {}
         for block in BLOCK.finditer(text):
             language, code = block.groups()
+            if any(code in module.read_text("utf-8") for module in linked_modules(page) if "firmware" in module.parts):
+                continue  # This excerpt from a board's project does not compile by itself.
             file = directory / f"block{len(programs)}.{'c' if language == 'c' else 'rs'}"
             file.write_text(code if language == "c" else complete(code, page, functions), "utf-8")
             functions |= dict.fromkeys(FUNCTION.findall(code), file)
@@ -31,10 +33,15 @@ def extract(checkout: Path, directory: Path) -> dict[str, Path]:
 def complete(code: str, page: Path, functions: dict[str, Path]) -> str:
     """Adds what a reader of `page` would add to a block of Rust. `functions` has the files of those in earlier blocks."""
     # The page links to each module that readers copy.
-    for link in re.findall(r"\]\(([^)]+\.rs)\)", page.read_text("utf-8")):
-        module = f"mod {Path(link).stem};"
-        code = re.sub(f"^{module}", f'#[path = "{page.parent / link}"] {module}', code, flags=re.MULTILINE)
+    for linked in linked_modules(page):
+        module = f"mod {linked.stem};"
+        code = re.sub(f"^{module}", f'#[path = "{linked}"] {module}', code, flags=re.MULTILINE)
     for name, file in functions.items():
         if f" {name}(" in code and f"fn {name}" not in code:
             code += f'#[path = "{file}"] mod {name};\nuse {name}::{name};\n'
     return code
+
+
+def linked_modules(page: Path) -> list[Path]:
+    """Returns the files of Rust to which `page` links."""
+    return [page.parent / link for link in re.findall(r"\]\(([^):]+\.rs)\)", page.read_text("utf-8"))]
