@@ -1,6 +1,7 @@
 //! A cluster that a test starts for itself.
 
 use super::environment;
+use super::topic::wait_until;
 use std::fs::{self, File};
 use std::net::TcpStream;
 use std::process::Command;
@@ -33,11 +34,14 @@ impl NewCluster {
     /// Kills the broker, and starts it again with only the first `len` bytes of that log, as after a power cut.
     pub(super) fn lose_power(&self, topic: &str, len: u64) {
         script(&["stop", &self.directory]);
+        wait_until(|| TcpStream::connect(&self.address).is_err());
         File::options().write(true).open(self.segment(topic)).unwrap().set_len(len).unwrap();
+        let log = format!("{}/1/log", self.directory);
+        fs::remove_file(&log).unwrap();
         script(&["restart", &self.directory, "1"]);
         let is_back = (0..1_200).any(|_| {
             std::thread::sleep(Duration::from_millis(100));
-            TcpStream::connect(&self.address).is_ok()
+            fs::read_to_string(&log).is_ok_and(|log| log.contains("Kafka Server started"))
         });
         assert!(is_back, "the broker did not start");
     }
