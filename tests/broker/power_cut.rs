@@ -2,7 +2,7 @@
 
 use super::clients::limited;
 use super::cluster::NewCluster;
-use super::connect;
+use super::{connect, environment};
 use kafka_codec::record::{PartitionReader, Position, StreamedRecord};
 use std::io::Write;
 use std::process::Stdio;
@@ -35,7 +35,7 @@ fn wake(cluster: &NewCluster, position: &mut Position) -> String {
 
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
-fn fetch_reads_all_commands_after_a_power_cut() {
+fn fetch_reads_all_commands_if_a_power_cut_raises_the_epoch() {
     let (cluster, position) = (&NewCluster::start(), &mut PartitionReader::new(0).position());
     publish(cluster, "a\nb\n");
     let flushed = cluster.log_len(TOPIC);
@@ -46,6 +46,9 @@ fn fetch_reads_all_commands_after_a_power_cut() {
     publish(cluster, "1\n2\n3\n4\n5\n");
     let without_epoch = &mut Position { leader_epoch: -1, ..*position };
     assert_eq!(wake(cluster, without_epoch), "45");
-    assert_eq!(wake(cluster, position), "12345");
+    // Before Kafka 4.0, a broker that is its own controller usually keeps the epoch, so no client can notice the loss (KAFKA-18106).
+    let has_new_epoch = without_epoch.leader_epoch > position.leader_epoch;
+    assert!(has_new_epoch || environment("KAFKA_CODEC_VERSION").starts_with('3'));
+    assert_eq!(wake(cluster, position), if has_new_epoch { "12345" } else { "45" });
     assert_eq!(position, without_epoch);
 }
