@@ -17,10 +17,12 @@ def extract(checkout: Path, directory: Path) -> dict[str, Path]:
         if path.parts[0] in SKIPPED or page.is_symlink():
             continue
         text = page.read_text("utf-8")
+        linked = (module.resolve() for module in linked_modules(page))
+        firmware = [module.read_text("utf-8") for module in linked if module.is_relative_to(checkout / "firmware")]
         functions: dict[str, Path] = {}
         for block in BLOCK.finditer(text):
             language, code = block.groups()
-            if any(code in module.read_text("utf-8") for module in linked_modules(page) if "firmware" in module.parts):
+            if any(code in source for source in firmware):
                 continue  # This excerpt from a board's project does not compile by itself.
             file = directory / f"block{len(programs)}.{'c' if language == 'c' else 'rs'}"
             file.write_text(code if language == "c" else complete(code, page, functions), "utf-8")

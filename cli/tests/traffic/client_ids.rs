@@ -19,7 +19,7 @@ fn a_client_id_need_not_be_utf8() {
         for session in [session(), newer.clone()] {
             let mut connection = open();
             talk(&mut connection, &with_id(session.clone(), id), 1_400);
-            // With and without the handshake.
+            // The capture begins either with TCP's handshake or after it.
             for (start, ports) in [(0, &[][..]), (3, &[]), (3, &[9_092])] {
                 let capture = wire::capture(&connection.segments[start..], Format::default());
                 let read = read(&capture, ports, 1 << 20);

@@ -381,7 +381,7 @@ impl MetadataRequest {
         let needs_confirmation =
             error == ErrorCode::None && count > 0 && self.needs_confirmation(client, topic);
         self.has_subscribed |= client.consumer.assignment().is_subscribed(topic);
-        // The producer routes keys by the count in the table of topics, so it must not go on after a response that leaves that as it is.
+        // A response with an error does not update the number of partitions by which keys are routed, so they have to wait.
         let count = if error == ErrorCode::None { count } else { 0 };
         client.producer.handle_metadata(&mut client.cx, topic, count, &sticky);
         if count > 0 {
