@@ -4,11 +4,10 @@ use super::cursor::Part;
 use super::keep::check_whole;
 use super::payload::{Payload, Refusal, take_payload};
 use super::{CaptureField, Cursor};
-use crate::error::Result;
 use crate::message::{Array, FieldType, Records, pass_elements};
 use crate::schema::FieldId;
-use crate::stream::{Chunk, Encoder, EventKind, Value};
-use crate::wire::{Context, ForCapture, split_count};
+use crate::stream::{Chunk, EventKind};
+use crate::wire::{Context, ForCapture, VersionSet, Writer, split_count};
 use core::ops::DerefMut;
 use heapless::{LenType, Vec, VecView};
 
@@ -47,8 +46,8 @@ where
         self.is_empty()
     }
 
-    fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
-        put_elements(self, encoder, field)
+    fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        put_elements::<F, V>(self, writer, cx, field);
     }
 }
 
@@ -107,16 +106,16 @@ impl<F: FieldType<'static>, T: CaptureField<F>, const N: usize> CaptureField<Arr
     }
 
     fn is_absent(&self, _: Array<'static, F>) -> bool {
-        self.total == 0
+        self.total == 0 && self.kept.is_empty()
     }
 
-    fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
-        check_whole(encoder, field, self.kept.len(), self.total)?;
-        put_elements(&self.kept, encoder, field)
+    fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        check_whole(writer, cx, field, self.kept.len(), self.total);
+        put_elements::<F, V>(&self.kept, writer, cx, field);
     }
 }
 
-macro_rules! first_bytes { ($($t:ty: $variant:ident;)*) => { $(
+macro_rules! first_bytes { ($($t:ty),*) => { $(
     impl<const N: usize> CaptureField<$t> for TruncatedVec<u8, N> {
         fn absent(_: $t) -> Self {
             Self::empty()
@@ -130,19 +129,16 @@ macro_rules! first_bytes { ($($t:ty: $variant:ident;)*) => { $(
         take_payload!($t, |self| &mut FirstBytes { kept: self.kept.as_mut_view(), total: &mut self.total });
 
         fn is_absent(&self, _: $t) -> bool {
-            self.total == 0
+            self.total == 0 && self.kept.is_empty()
         }
 
-        fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
-            check_whole(encoder, field, self.kept.len(), self.total)?;
-            encoder.put_value(field, Value::$variant(&self.kept))
+        fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+            check_whole(writer, cx, field, self.kept.len(), self.total);
+            CaptureField::<$t>::put::<V>(&self.kept, writer, cx, field);
         }
     }
 )* } }
-first_bytes! {
-    &'static [u8]: Bytes;
-    Records<'static>: Records;
-}
+first_bytes!(&'static [u8], Records<'static>);
 
 /// A [`TruncatedVec`] of bytes, with any capacity.
 struct FirstBytes<'k> {
@@ -151,7 +147,7 @@ struct FirstBytes<'k> {
 }
 
 impl Payload for FirstBytes<'_> {
-    fn keep(&mut self, chunk: Chunk<'_>, _: [u8; 4]) -> core::result::Result<(), Refusal> {
+    fn keep(&mut self, chunk: Chunk<'_>, _: [u8; 4]) -> Result<(), Refusal> {
         if chunk.is_first {
             self.kept.clear();
             *self.total = chunk.total();
@@ -262,14 +258,14 @@ impl<F, T: CaptureField<F>, LenT: LenType> Elements<F, T> for VecView<T, LenT> {
     }
 }
 
-pub(super) fn put_elements<F, T: CaptureField<F>>(
-    kept: &[T],
-    encoder: &mut Encoder<'_>,
+pub(super) fn put_elements<F, V: VersionSet>(
+    kept: &[impl CaptureField<F>],
+    writer: &mut Writer<'_>,
+    cx: Context,
     field: FieldId,
-) -> Result<()> {
-    encoder.begin_array(field)?;
+) {
+    writer.count::<V>(Some(kept.len()), cx, field);
     for element in kept {
-        element.put(encoder, field)?;
+        element.put::<V>(writer, cx.element(), field);
     }
-    encoder.end_array()
 }

@@ -175,14 +175,48 @@ macro_rules! capture {
                     true $( && $field.__is_absent::<$ty>(&self.$field) )*
                 }
 
-                fn put(
+                #[inline]
+                fn put<__V: __support::VersionSet>(
                     &self,
-                    encoder: &mut $crate::Encoder<'_>,
-                    field: $crate::schema::FieldId,
-                ) -> $crate::Result<()> {
-                    encoder.begin_struct(field)?;
-                    <Self as $crate::capture::Capture>::put_fields(self, encoder)?;
-                    encoder.end_struct()
+                    writer: &mut __support::Writer<'_>,
+                    cx: __support::Context,
+                    field: __support::FieldId,
+                ) {
+                    let mut base: $($of)::+<'_> = $crate::define::FieldType::PRESET;
+                    $( $crate::__lend_unknown_tags!($field, self.$field, base); )*
+                    $crate::define::FieldType::write_fields::<__V>(&base, &mut &*self, writer, cx, field);
+                }
+            }
+
+            #[allow(unused_variables, reason = "not every declaration has fields")]
+            impl<__V: __support::VersionSet> __support::Overrides<__V> for &$name {
+                #[cfg_attr(not(debug_assertions), inline(always))]
+                fn write(&mut self, index: u8, fields: &mut __support::Writing<'_, '_>) -> bool {
+                    let __Of { $( $field, )* .. } = __DEFAULT;
+                    $(
+                        if index == const { $crate::__captured!(__Of, $field).index() } {
+                            $field.__put_next::<$ty, __V>(&self.$field, fields);
+                            return true;
+                        }
+                    )*
+                    false
+                }
+
+                #[cfg_attr(not(debug_assertions), inline(always))]
+                fn write_tag(
+                    &mut self,
+                    writer: &mut __support::Writer<'_>,
+                    tags: &mut __support::TagWriter<'_, '_>,
+                    at: __support::At,
+                    of: &'static __support::StructSchema,
+                ) {
+                    let __Of { $( $field, )* .. } = __DEFAULT;
+                    $(
+                        if const { __support::is_tagged::<__Of>($crate::__captured!(__Of, $field)) } {
+                            let index = const { $crate::__captured!(__Of, $field).index() };
+                            $field.__put_tag::<$ty, __V>(&self.$field, index, writer, tags, at, of);
+                        }
+                    )*
                 }
             }
 
@@ -202,32 +236,12 @@ macro_rules! capture {
                 }
             }
 
-            #[allow(unused_variables, unused_mut, reason = "not every declaration has fields")]
             impl $crate::capture::Capture for $name {
                 type Of = __Of;
 
                 const __BOUND: __support::Bound = __support::Bound::structure(&[$(
                     ($crate::__captured!(__Of, $field).index(), __support::BoundOf::<$ty>::BOUND),
                 )*]);
-
-                fn put_fields(
-                    &self,
-                    encoder: &mut $crate::Encoder<'_>,
-                ) -> $crate::Result<()> {
-                    let __Of { $( $field, )* .. } = __DEFAULT;
-                    let of = __support::structure::<__Of>();
-                    // Fields are written in the order of the message, not of the declaration.
-                    let mut left = __WANTED;
-                    while let Some(index) = __support::take_next(&mut left, of) {
-                        $(
-                            if index == const { $crate::__captured!(__Of, $field).index() } {
-                                let id = $crate::__captured!(__Of, $field);
-                                $field.__put::<$ty>(&self.$field, encoder, of, id)?;
-                            } else
-                        )* {}
-                    }
-                    Ok(())
-                }
             }
 
             // Without `for`, the compiler would refuse the bound for a structure that is no message.
@@ -237,8 +251,9 @@ macro_rules! capture {
             {
                 type Message = __Of;
 
+                #[inline]
                 fn write_body(&self, writer: &mut __support::Writer<'_>, cx: __support::Context) {
-                    __support::write(self, writer, cx);
+                    $crate::capture::CaptureField::put::<__support::AnyVersion>(self, writer, cx, __support::FieldId::NONE);
                 }
             }
 
@@ -249,9 +264,9 @@ macro_rules! capture {
                     &mut self,
                     writer: &mut __support::Writer<'_>,
                     cx: __support::Context,
-                    _: $crate::schema::FieldId,
+                    field: __support::FieldId,
                 ) {
-                    __support::write(*self, writer, cx);
+                    $crate::capture::CaptureField::put::<__V>(*self, writer, cx, field);
                 }
             }
         };
@@ -274,4 +289,15 @@ macro_rules! __captured {
     ($of:ident, $field:ident) => {
         <$of>::$field.id()
     };
+}
+
+/// Gives `$base` the captured unknown tagged fields, if they are the field that is named.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __lend_unknown_tags {
+    (unknown_tagged_fields, $kept:expr, $base:ident) => {
+        let items = $kept.__items();
+        $base.unknown_tagged_fields = $crate::TaggedFields::Items(&items);
+    };
+    ($field:ident, $kept:expr, $base:ident) => {};
 }

@@ -6,11 +6,10 @@ use super::array::{Elements, put_elements, take_elements, take_whole_elements};
 use super::payload::{Payload, take_payload};
 use super::text::{Appended, Cut, push};
 use super::{CaptureField, Cursor, Text};
-use crate::error::Result;
-use crate::message::{Array, FieldType, Records};
+use crate::message::{Array, FieldType, Records, write_bytes};
 use crate::schema::FieldId;
-use crate::stream::{Chunk, Encoder, Value};
-use crate::wire::{Context, split_count};
+use crate::stream::Chunk;
+use crate::wire::{Context, Extent, VersionSet, Writer, split_count};
 use std::string::String;
 use std::vec::Vec;
 
@@ -40,8 +39,8 @@ impl CaptureField<&'static str> for String {
         self.is_empty()
     }
 
-    fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
-        encoder.put_value(field, Value::Str(self))
+    fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        self.as_str().write::<V>(writer, cx, field);
     }
 }
 
@@ -67,8 +66,8 @@ macro_rules! bytes { ($($t:ty),*) => { $(
             self.is_empty()
         }
 
-        fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
-            encoder.copy_chunk(field, &Chunk { bytes: self, is_first: true, left: 0 })
+        fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+            write_bytes::<V>(Some(self), Extent::of(<$t>::TYPE.kind, false), writer, cx, field);
         }
     }
 )* } }
@@ -92,8 +91,8 @@ impl<F: FieldType<'static>, T: CaptureField<F>> CaptureField<Array<'static, F>> 
         self.is_empty()
     }
 
-    fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
-        put_elements(self, encoder, field)
+    fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        put_elements::<F, V>(self, writer, cx, field);
     }
 }
 

@@ -1,17 +1,17 @@
 //! The functions that [`capture!`](crate::capture!) calls for the fields of a declaration.
 
-use super::cursor::bit_of;
-use super::{Capture, CaptureField, Cursor};
+use super::{CaptureField, Cursor};
 use crate::define::support::body;
-use crate::error::{Error, ErrorKind, Result};
-use crate::message::{FieldType, Keep};
-use crate::schema::{FieldId, StructSchema};
-use crate::stream::Encoder;
-use crate::wire::{Context, ForCapture, Writer};
+use crate::error::ErrorKind;
+use crate::message::{FieldType, Keep, TagWriter, Writing};
+use crate::pinned::{Source, SourceOf, write_tag};
+use crate::schema::{FieldId, FieldSchema, StructSchema};
+use crate::wire::{At, Context, ForCapture, VersionSet, Writer};
 
-/// Returns the schema of a structure.
-pub const fn structure<T: FieldType<'static>>() -> &'static StructSchema {
-    body::<T>()
+/// Returns `true` if `field` is a tagged field of the structure `T`.
+pub const fn is_tagged<T: FieldType<'static>>(field: FieldId) -> bool {
+    let rows = body::<T>().fields.split_at_checked(field.index() as usize);
+    matches!(rows, Some((_, [row, ..])) if row.tag().is_some())
 }
 
 /// Returns the id under which unknown tagged fields are captured.
@@ -26,51 +26,43 @@ tuned! {
     }
 }
 
-/// Removes a field from `set` and returns its index: the field of the set that is written first. Returns
-/// `None` if `set` is empty. Tagged fields are written after the others, and unknown tagged fields last.
-pub fn take_next(set: &mut u64, of: &'static StructSchema) -> Option<u8> {
-    let in_line = of.fields().iter().zip(0..);
-    let mut in_line = in_line.filter(|(row, _)| row.tag().is_none()).map(|(_, index)| index);
-    let lowest = || match set.trailing_zeros() as u8 {
-        63 => FieldId::UNKNOWN,
-        index => index,
-    };
-    if *set == 0 {
-        return None;
-    }
-    let index = in_line.find(|index| *set & bit_of(*index) != 0).unwrap_or_else(lowest);
-    *set &= !bit_of(index);
-    Some(index)
-}
-
-/// Writes the structure that `kept` has fields of, as a part of a typed message or a frame.
-pub fn write<C: Capture<Of: FieldType<'static>>>(kept: &C, writer: &mut Writer<'_>, cx: Context) {
-    writer.nested(|buffer| {
-        let mut encoder = Encoder::of_structure(structure::<C::Of>(), cx.element(), buffer);
-        encoder.refuses_truncated = true;
-        kept.put_fields(&mut encoder)?;
-        encoder.finish()
-    });
-}
-
-/// Fails if only `kept` of `total` bytes or elements are left of a value that has to be complete.
+/// Fails in strict mode if only `kept` of a value's `total` bytes or elements are left.
 pub(super) fn check_whole(
-    encoder: &mut Encoder<'_>,
+    writer: &Writer<'_>,
+    cx: Context,
     field: FieldId,
     kept: usize,
     total: u32,
-) -> Result<()> {
-    if encoder.refuses_truncated && total as usize > kept {
-        return encoder
-            .refuse(ErrorKind::CaptureOverflow { bound: kept as u32, need: total }, field);
+) {
+    if !cx.is_lenient() && total as usize > kept {
+        writer.fail(ErrorKind::CaptureOverflow { bound: kept as u32, need: total }, field);
     }
-    Ok(())
+}
+
+/// A captured value as the source of its field.
+pub(super) struct Kept<'k, C, F> {
+    pub(super) kept: &'k C,
+    pub(super) default: F,
+}
+
+impl<C, F> SourceOf<F> for Kept<'_, C, F> {}
+
+impl<C: CaptureField<F>, F: Copy, V: VersionSet> Source<F, V> for Kept<'_, C, F> {
+    #[inline(always)]
+    fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        self.kept.put::<V>(writer, cx, field);
+    }
+
+    #[inline(always)]
+    fn __is_default(&mut self, _: &FieldSchema) -> bool {
+        self.kept.is_absent(self.default)
+    }
 }
 
 /// Functions of [`CaptureField`], called on the default of a field. The type of the default selects
 /// the implementation for the field's type.
 #[doc(hidden)]
-pub trait Keeping: Sized {
+pub trait Keeping: Copy {
     /// Calls [`CaptureField::absent`].
     #[inline(always)]
     fn __absent<C: CaptureField<Self>>(self) -> C {
@@ -111,30 +103,31 @@ pub trait Keeping: Sized {
         kept.is_absent(self)
     }
 
-    /// Calls [`CaptureField::put`] if the version has the field.
-    ///
-    /// # Errors
-    /// - [`ErrorKind::NotInVersion`] if the version lacks the field, unless the field is ignorable or has its
-    ///   default.
-    /// - The errors of the encoder.
-    fn __put<C: CaptureField<Self>>(
+    /// Calls [`CaptureField::put_next`].
+    #[inline(always)]
+    fn __put_next<C: CaptureField<Self>, V: VersionSet>(
         self,
         kept: &C,
-        encoder: &mut Encoder<'_>,
+        fields: &mut Writing<'_, '_>,
+    ) {
+        kept.put_next::<V>(self, fields);
+    }
+
+    /// Writes `kept` as the tagged field at `index`, if `at` is that field.
+    #[inline(always)]
+    fn __put_tag<C: CaptureField<Self>, V: VersionSet>(
+        self,
+        kept: &C,
+        index: u8,
+        writer: &mut Writer<'_>,
+        tags: &mut TagWriter<'_, '_>,
+        at: At,
         of: &'static StructSchema,
-        field: FieldId,
-    ) -> Result<()> {
-        match of.fields().get(usize::from(field.index())) {
-            Some(row) if !row.versions().contains(encoder.version()) => {
-                if row.is_ignorable() || kept.is_absent(self) {
-                    return Ok(());
-                }
-                let offset = encoder.position() as u32;
-                Err(Error { kind: ErrorKind::NotInVersion, offset, field })
-            }
-            _ => kept.put(encoder, field),
+    ) {
+        if at.index == index {
+            write_tag::<V, Self>(&mut Kept { kept, default: self }, writer, tags, at, of);
         }
     }
 }
 
-impl<F> Keeping for F {}
+impl<F: Copy> Keeping for F {}

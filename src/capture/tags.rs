@@ -1,10 +1,10 @@
 //! Keeps tagged fields that are not in the schema (KIP-482).
 
 use super::{CaptureField, Cursor};
-use crate::error::Result;
 use crate::message::{TaggedField, TaggedFields};
 use crate::schema::FieldId;
-use crate::stream::{Encoder, EventKind};
+use crate::stream::EventKind;
+use crate::wire::{Context, VersionSet, Writer};
 use heapless::Vec;
 
 /// Up to `N` unknown tagged fields of a structure, whose values have up to `BYTES` bytes in total.
@@ -32,6 +32,15 @@ impl<const N: usize, const BYTES: usize> CapturedTaggedFields<N, BYTES> {
             rest = tail;
             TaggedField { tag, data }
         })
+    }
+
+    /// Returns the tagged fields in the form in which a struct takes them.
+    #[doc(hidden)]
+    pub fn __items(&self) -> Vec<TaggedField<'_>, N> {
+        let mut items = Vec::new();
+        // Never fails, since there are at most `N`. `collect` would link a panic.
+        self.iter().for_each(|field| _ = items.push(field));
+        items
     }
 
     /// Returns the number of tagged fields.
@@ -78,7 +87,6 @@ impl<const N: usize, const BYTES: usize> CaptureField<TaggedFields<'static>>
         self.is_empty()
     }
 
-    fn put(&self, encoder: &mut Encoder<'_>, _: FieldId) -> Result<()> {
-        self.iter().try_for_each(|field| encoder.put_tag(field.tag, field.data))
-    }
+    // These are no field of the schema, so the structure writes them from `__items`.
+    fn put<V: VersionSet>(&self, _: &mut Writer<'_>, _: Context, _: FieldId) {}
 }

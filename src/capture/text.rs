@@ -4,9 +4,10 @@ use super::CaptureField;
 use super::keep::check_whole;
 use super::payload::{Payload, Refusal, take_payload};
 use crate::error::{Error, Result};
+use crate::message::FieldType;
 use crate::schema::{Field, FieldId};
-use crate::stream::{Chunk, Encoder, Event, Value};
-use crate::wire::Utf8;
+use crate::stream::{Chunk, Event};
+use crate::wire::{Context, Utf8, VersionSet, Writer};
 use core::{fmt, str};
 use heapless::string::StringView;
 use heapless::{LenType, String};
@@ -102,8 +103,8 @@ impl<const N: usize, LenT: LenType> CaptureField<&'static str> for String<N, Len
         self.is_empty()
     }
 
-    fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
-        encoder.put_value(field, Value::Str(self))
+    fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        self.as_str().write::<V>(writer, cx, field);
     }
 }
 
@@ -165,12 +166,12 @@ impl<const N: usize> CaptureField<&'static str> for TruncatedString<N> {
     take_payload!(&str, |self| self);
 
     fn is_absent(&self, _: &'static str) -> bool {
-        self.total == 0
+        self.total == 0 && self.kept.is_empty()
     }
 
-    fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
-        check_whole(encoder, field, self.kept.len(), self.total)?;
-        encoder.put_value(field, Value::Str(&self.kept))
+    fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        check_whole(writer, cx, field, self.kept.len(), self.total);
+        self.kept.put::<V>(writer, cx, field);
     }
 }
 

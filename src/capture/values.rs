@@ -1,12 +1,13 @@
 //! Keeps numbers, bytes and nullable values.
 
+use super::keep::Kept;
 use super::payload::{Payload, Refusal, take_payload};
 use super::{CaptureField, Cursor};
-use crate::error::Result;
-use crate::message::{FieldType, Records, Uuid};
+use crate::message::{FieldType, Records, Uuid, Writing, write_bytes};
+use crate::pinned::{Nullable, Source};
 use crate::schema::FieldId;
-use crate::stream::{Chunk, Encoder, EventKind, Value};
-use crate::wire::{Context, Extent, after_null};
+use crate::stream::{Chunk, EventKind};
+use crate::wire::{Context, Extent, VersionSet, Writer, after_null};
 use heapless::{LenType, Vec, VecView};
 
 macro_rules! plain { ($($variant:ident: $t:ty;)*) => { $(
@@ -35,8 +36,13 @@ macro_rules! plain { ($($variant:ident: $t:ty;)*) => { $(
             self.is(&default)
         }
 
-        fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
-            encoder.put_value(field, Value::$variant(*self))
+        fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+            self.write::<V>(writer, cx, field);
+        }
+
+        #[inline(always)]
+        fn put_next<V: VersionSet>(&self, _: $t, fields: &mut Writing<'_, '_>) {
+            fields.field::<V, $t>(self);
         }
     }
 )* } }
@@ -54,7 +60,7 @@ plain! {
 
 /// Keeps a complete value, or fails if it is too long.
 impl<LenT: LenType> Payload for VecView<u8, LenT> {
-    fn keep(&mut self, chunk: Chunk<'_>, _: [u8; 4]) -> core::result::Result<(), Refusal> {
+    fn keep(&mut self, chunk: Chunk<'_>, _: [u8; 4]) -> Result<(), Refusal> {
         let (bound, need) = (self.capacity() as u32, chunk.total());
         if chunk.is_first {
             self.clear();
@@ -67,7 +73,7 @@ impl<LenT: LenType> Payload for VecView<u8, LenT> {
     }
 }
 
-macro_rules! bytes { ($($t:ty, |$encoder:ident, $field:ident, $kept:ident| $put:expr;)*) => { $(
+macro_rules! bytes { ($($t:ty),*) => { $(
     impl<const N: usize, LenT: LenType> CaptureField<$t> for Vec<u8, N, LenT> {
         /// Returns an empty vector: every field of this type that cannot be null has this default.
         fn absent(_: $t) -> Self {
@@ -84,20 +90,13 @@ macro_rules! bytes { ($($t:ty, |$encoder:ident, $field:ident, $kept:ident| $put:
             self.is_empty()
         }
 
-        fn put(&self, $encoder: &mut Encoder<'_>, $field: FieldId) -> Result<()> {
-            let $kept = self.as_slice();
-            $put
+        fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+            write_bytes::<V>(Some(self), Extent::of(<$t>::TYPE.kind, false), writer, cx, field);
         }
     }
 )* } }
-bytes! {
-    &'static [u8], |encoder, field, kept| encoder.put_value(field, Value::Bytes(kept));
-    Records<'static>, |encoder, field, kept| encoder.put_value(field, Value::Records(kept));
-    // In lenient mode strings need not be UTF-8, so the bytes are written unchecked.
-    &'static str, |encoder, field, kept| {
-        encoder.copy_chunk(field, &Chunk { bytes: kept, is_first: true, left: 0 })
-    };
-}
+// In lenient mode strings need not be UTF-8, so the bytes are written unchecked.
+bytes!(&'static [u8], Records<'static>, &'static str);
 
 impl<F: FieldType<'static>, T: CaptureField<F>> CaptureField<Option<F>> for Option<T> {
     fn absent(default: Option<F>) -> Self {
@@ -136,10 +135,8 @@ impl<F: FieldType<'static>, T: CaptureField<F>> CaptureField<Option<F>> for Opti
         }
     }
 
-    fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
-        match self {
-            Some(kept) => kept.put(encoder, field),
-            None => encoder.put_null(field),
-        }
+    fn put<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        let mut source = Nullable(self.as_ref().map(|kept| Kept { kept, default: F::DEFAULT }));
+        Source::<Option<F>, V>::write_value(&mut source, writer, cx, field);
     }
 }

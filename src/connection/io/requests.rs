@@ -105,8 +105,7 @@ macro_rules! requests {
             /// all of its requests with this method, it links no code for negotiation or for other versions.
             ///
             /// `request` is the result of [`compose!`](crate::compose!), a reference to the struct of the message, or a
-            /// reference to a struct declared with [`capture!`](crate::capture!). A `capture!` struct takes more flash,
-            /// since it links the [`Encoder`](crate::Encoder).
+            /// reference to a struct declared with [`capture!`](crate::capture!).
             ///
             /// Unlike [`send`](Self::send), this method does not check that each topic has the name or id that the
             /// version needs. If the broker does not support the version, it closes the connection.

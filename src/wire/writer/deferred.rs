@@ -102,21 +102,6 @@ impl Writer<'_> {
         len
     }
 
-    /// Lets `encode` write a structure to the rest of the buffer. Unlike [`fill`](Self::fill), this keeps the field and
-    /// the place of an error.
-    pub(crate) fn nested(&mut self, encode: impl FnOnce(&mut [u8]) -> Result<usize>) {
-        match encode(self.rest) {
-            Ok(len) => self.skip(len),
-            Err(error) => match error.needed() {
-                Some(need) => self.skip(need),
-                None => {
-                    let position = self.position().wrapping_add(error.offset as usize);
-                    self.room.fail(position, error.kind, error.field);
-                }
-            },
-        }
-    }
-
     tuned! {
         /// Moves past `len` bytes that have been written in place, or that do not fit.
         pub(super) fn skip(&mut self, len: usize) {

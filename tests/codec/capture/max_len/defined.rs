@@ -3,10 +3,11 @@
 use super::full::{Full, filled};
 use super::{exact, request};
 use heapless::{String, Vec};
+use kafka_codec::capture::macro_support::{Context, VersionSet, Writer};
 use kafka_codec::capture::{Capture, CaptureField, CapturedTaggedFields, Cursor, MaxLen};
 use kafka_codec::define::{since, versions};
 use kafka_codec::frame::ResponseHeader;
-use kafka_codec::{Array, Encoder, FieldId, Message, Result, capture};
+use kafka_codec::{Array, Encoder, FieldId, Message, capture};
 
 kafka_codec::message! {
     /// The largest version is not the last, and the header is that of version 1 although the body is flexible.
@@ -17,7 +18,7 @@ kafka_codec::message! {
         pub early: i64 = versions(1, 2).default(-1),
         pub inner: Inner<'a> = since(0),
         pub present: Option<Inner<'a>> = since(0).nullable_since(1),
-        pub null: Option<Inner<'a>> = since(0).nullable_since(3).default(None),
+        pub null: Option<Inner<'a>> = since(3).nullable_since(3).default(None),
         pub numbers: Array<'a, i8> = since(0),
         pub tagged_text: &'a str = since(2).tagged(0),
         pub tagged_default: Inner<'a> = since(2).tagged(5),
@@ -29,7 +30,7 @@ kafka_codec::structure! {
         pub port: u16 = since(0),
         pub size: u32 = since(1).default(1_000),
         pub blobs: Array<'a, &'a [u8]> = since(0),
-        pub late: Option<&'a str> = since(0).nullable_since(3).default(None),
+        pub late: Option<&'a str> = since(0).nullable_since(3),
         pub note: &'a str = since(2).tagged(1).classic(),
     }
 }
@@ -145,9 +146,7 @@ fn a_struct_can_have_its_own_field_types_and_constants() {
         fn is_absent(&self, _: &'static str) -> bool {
             true
         }
-        fn put(&self, _: &mut Encoder<'_>, _: FieldId) -> Result<()> {
-            Ok(())
-        }
+        fn put<V: VersionSet>(&self, _: &mut Writer<'_>, _: Context, _: FieldId) {}
     }
     capture! { struct Own: Odd { text: Ignored } }
     impl Own {

@@ -23,7 +23,7 @@ macro_rules! filled { ($(
     impl $crate::capture::max_len::full::Full for $name {
         fn full(version: u8) -> Self {
             type Of = $($of)::+<'static>;
-            let rows = kafka_codec::capture::macro_support::structure::<Of>().fields();
+            let rows = kafka_codec::define::support::body::<Of>().fields();
             Self { $($field: match rows.get(usize::from(kafka_codec::__captured!(Of, $field).index())) {
                 Some(row) if !row.versions().contains(version) => {
                     kafka_codec::capture::CaptureField::absent(Of::default().$field)
