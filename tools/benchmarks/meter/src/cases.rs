@@ -4,8 +4,8 @@ use crate::board::Board;
 use crate::builds::Build;
 use crate::emulator::{Image, Profile};
 use crate::inputs::{self, machine_code};
-use crate::interface::{LARGE_VALUE, PASSWORD, READING, TOPIC, USER};
-use crate::samples::{Sample, old_metadata};
+use crate::interface::{CHUNK, FREE_MEMORY, LARGE_VALUE, PASSWORD, READING, TOPIC, USER};
+use crate::samples::{Sample, offset_commit, old_metadata};
 use kafka_codec::api::produce::{
     PartitionProduceData, ProduceRequest, ProduceResponse, TopicProduceData,
 };
@@ -47,7 +47,11 @@ pub(crate) fn all(samples: &[Sample]) -> Vec<Case<'_>> {
         }
         add(READING_WAYS, reading);
         add(WRITING_WAYS, &[Build::M4]);
+        add(COPYING_WAYS, &[Build::M4]);
     }
+    let image = image_of("offset-commit", "capture-write");
+    let measure = |image: &Image| write(image, &offset_commit());
+    cases.push(Case::new("offset-commit/capture-write", &image, &[Build::M4], measure));
     cases
 }
 
@@ -72,9 +76,14 @@ type Way = (&'static str, fn(&Image, &Sample) -> Count);
 
 const READING_WAYS: &[Way] = &[
     ("structs", structs),
-    ("capture", |image, sample| {
-        expect_output(image, Board::new(&sample.body), &sample.value.sum_of(sample.captured), 1)
+    ("capture", |image, sample| capture(image, sample, sample.captured)),
+    ("capture-512", |image, sample| capture_chunks(image, sample, sample.captured, 512)),
+    // Chunks of 512 bytes do not split the smaller samples.
+    ("capture-halves", |image, sample| {
+        capture_chunks(image, sample, sample.captured, sample.body.len().div_ceil(2) as u16)
     }),
+    ("capture-64", |image, sample| capture_chunks(image, sample, sample.captured, 64)),
+    ("capture-all", |image, sample| capture_chunks(image, sample, &[""], CHUNK)),
     ("events", |image, sample| read(image, &sample.body, sample)),
     ("postcard", |image, sample| read(image, &sample.value.postcard(), sample)),
     ("minicbor", |image, sample| read(image, &sample.value.cbor(), sample)),
@@ -83,14 +92,34 @@ const READING_WAYS: &[Way] = &[
 const READING_METADATA: &[Way] = &[
     ("pinned", |image, sample| read(image, &sample.body, sample)),
     ("structs-v8", |image, _| structs(image, &old_metadata())),
+    ("brokers", |image, sample| capture(image, sample, BROKERS)),
+    ("brokers-512", |image, sample| capture_chunks(image, sample, BROKERS, 512)),
+    ("brokers-256", |image, sample| capture_chunks(image, sample, BROKERS, 256)),
 ];
-const WRITING_WAYS: &[Way] = &[("encode", write), ("compose", write), ("by-hand", write)];
+const WRITING_WAYS: &[Way] = &[
+    ("encode", write),
+    ("compose", write),
+    ("capture-write", write),
+    ("encoder", write),
+    ("by-hand", write),
+];
+const COPYING_WAYS: &[Way] = &[
+    ("transcoder", |image, sample| {
+        copy(image, &sample.body, &[sample.api_key as u8, sample.version as u8])
+    }),
+    ("minicbor-copy", |image, sample| copy(image, &sample.value.cbor(), &[])),
+];
+
+/// The paths of the fields that the example in the documentation of `capture!` keeps.
+const BROKERS: &[&str] = &["brokers.host", "brokers.port", "cluster_id"];
 
 /// Returns the name of the image for a message and a way.
 fn image_of(message: &str, way: &str) -> String {
     match way {
-        // The tokenizer knows no schema, so one image reads all messages.
-        "minicbor-tokens" => "minicbor_tokens".into(),
+        // These programs have no code for a particular message, so one image serves all messages.
+        "minicbor-tokens" | "minicbor-copy" | "transcoder" => way.replace('-', "_"),
+        "capture-512" | "capture-halves" | "capture-64" => image_of(message, "capture-chunks"),
+        "brokers-512" | "brokers-256" => image_of(message, "brokers-chunks"),
         "structs-v8" => image_of(message, "structs"),
         _ => format!("{message}_{way}").replace('-', "_"),
     }
@@ -256,6 +285,23 @@ fn read(image: &Image, input: &[u8], sample: &Sample) -> Count {
 
 fn structs(image: &Image, sample: &Sample) -> Count {
     read(image, &[&sample.body[..], &[sample.version as u8]].concat(), sample)
+}
+
+/// Runs an image that captures the fields at `paths` from the whole sample.
+fn capture(image: &Image, sample: &Sample, paths: &[&str]) -> Count {
+    expect_output(image, Board::new(&sample.body), &sample.value.sum_of(paths), 1)
+}
+
+/// Runs an image that captures the fields at `paths` from chunks of `size` bytes.
+fn capture_chunks(image: &Image, sample: &Sample, paths: &[&str], size: u16) -> Count {
+    let input = [&sample.body[..], &size.to_le_bytes()].concat();
+    expect_output(image, Board::new(&input), &sample.value.sum_of(paths), 1)
+}
+
+/// Runs an image that copies `message`. Its input ends with `arguments`.
+fn copy(image: &Image, message: &[u8], arguments: &[u8]) -> Count {
+    let input = [&[0xa5; FREE_MEMORY], message, arguments].concat();
+    expect_output(image, Board::new(&input), message, 1)
 }
 
 fn write(image: &Image, sample: &Sample) -> Count {

@@ -3,12 +3,13 @@
 use crate::inputs;
 use crate::value::Value;
 use kafka_codec::api::{alter_partition::request::*, *};
-use kafka_codec::{Array, Records, Uuid};
+use kafka_codec::{Array, Message, Records, Uuid};
 use kafka_codec_benches::samples;
 
 /// A message in one version.
 pub(crate) struct Sample {
     pub(crate) name: String,
+    pub(crate) api_key: i16,
     pub(crate) version: i16,
     /// The message in Kafka's format, without a header.
     pub(crate) body: Vec<u8>,
@@ -25,6 +26,7 @@ macro_rules! sample {
         let name = stringify!($name).replace('_', "-");
         Sample {
             name,
+            api_key: api_key(&message),
             version,
             body: samples::bytes(&message, version),
             value,
@@ -68,13 +70,36 @@ pub(crate) fn all() -> Vec<Sample> {
 
 /// Returns the Metadata response in version 8, the last one that is not flexible.
 pub(crate) fn old_metadata() -> Sample {
-    use kafka_codec::Message;
-
     let body = samples::bytes(&samples::metadata(10), 8);
     // This version lacks some of the sample's fields.
     let decoded = metadata::MetadataResponse::decode(8, &body).unwrap();
     let sample = sample!(metadata, decoded, []);
     Sample { version: 8, body, ..sample }
+}
+
+/// Returns an OffsetCommit request for four partitions of two topics.
+pub(crate) fn offset_commit() -> Sample {
+    use offset_commit::*;
+
+    let topic = |name, partitions| OffsetCommitRequestTopic {
+        name,
+        partitions: array((0..partitions).map(|partition_index| OffsetCommitRequestPartition {
+            partition_index,
+            committed_offset: 7_200 + 311 * i64::from(partition_index),
+            committed_leader_epoch: 3,
+            ..Default::default()
+        })),
+        ..Default::default()
+    };
+    let member = alive();
+    let request = OffsetCommitRequest {
+        group_id: member.group_id,
+        generation_id_or_member_epoch: member.generation_id,
+        member_id: member.member_id,
+        topics: array([topic("orders", 3), topic("refunds", 1)]),
+        ..Default::default()
+    };
+    sample!(offset_commit, request, [])
 }
 
 /// Returns a request for three topics with six partitions in all, each with three replicas.
@@ -276,6 +301,10 @@ fn alive() -> heartbeat::HeartbeatRequest<'static> {
         member_id: "rdkafka-5f0c2a9e-7b41-4d63-9a58-c3e1d07b6f24",
         ..Default::default()
     }
+}
+
+fn api_key<'a, M: Message<'a>>(_: &M) -> i16 {
+    M::SCHEMA.api_key.0
 }
 
 fn array<T>(elements: impl IntoIterator<Item = T>) -> Array<'static, T> {

@@ -4,13 +4,29 @@ use crate::builds::Build;
 use crate::samples::Sample;
 use crate::table::{self, Figures, Row};
 
-/// Each way of the codec, and its peer.
-const PEERS: [(&str, &str); 5] = [
-    ("structs", "postcard"),
-    ("capture", "postcard"),
-    ("events", "minicbor-tokens"),
-    ("encode", "by-hand"),
-    ("compose", "by-hand"),
+/// A way of the codec, and its peer.
+type Comparison = (&'static str, &'static str);
+
+/// The way that captures from a whole message. It is the only peer whose figures depend on the codec.
+const WHOLE: &str = "capture";
+
+/// The columns of each table.
+const TABLES: [&[Comparison]; 4] = [
+    &[("structs", "postcard"), ("events", "minicbor-tokens"), ("transcoder", "minicbor-copy")],
+    &[
+        (WHOLE, "postcard"),
+        ("capture-512", "postcard"),
+        ("capture-halves", "postcard"),
+        ("capture-64", "postcard"),
+        ("capture-all", "postcard"),
+    ],
+    &[("capture-512", WHOLE), ("capture-halves", WHOLE), ("capture-64", WHOLE)],
+    &[
+        ("encode", "by-hand"),
+        ("compose", "by-hand"),
+        ("capture-write", "by-hand"),
+        ("encoder", "by-hand"),
+    ],
 ];
 
 /// The figures of a way and of its peer for one message.
@@ -20,33 +36,41 @@ struct Pair {
     peer: Figures,
 }
 
-/// Prints the ratios of instructions for the messages in `rows`. A peer that is not among them comes from `budgets`, since its
-/// figures do not depend on the codec.
+/// Prints the ratios of instructions for the messages in `rows`. A peer that is not among them comes from `budgets`, unless its
+/// figures depend on the codec.
 pub(crate) fn print(samples: &[Sample], rows: &[Row], budgets: &[Row]) {
-    let columns = PEERS.map(|(way, peer)| {
+    for comparisons in TABLES {
+        print_table(comparisons, samples, rows, budgets);
+    }
+}
+
+fn print_table(comparisons: &[Comparison], samples: &[Sample], rows: &[Row], budgets: &[Row]) {
+    let columns = Vec::from_iter(comparisons.iter().map(|&(way, peer)| {
+        let budgets = if peer == WHOLE { &[] } else { budgets };
         Vec::from_iter(samples.iter().map(|sample| {
             let find = |rows, way| table::find(rows, &format!("{}/{way}", sample.name), Build::M4);
             Some(Pair { ours: find(rows, way)?, peer: find(rows, peer).or(find(budgets, peer))? })
         }))
-    });
+    }));
     if columns.iter().flatten().all(Option::is_none) {
         return;
     }
 
     println!();
-    print_line("Cortex-M4, instructions of", PEERS.map(|(way, _)| Some(way.into())));
-    print_line("divided by those of", PEERS.map(|(_, peer)| Some(peer.into())));
+    print_line("Cortex-M4, instructions of", comparisons.iter().map(|&(way, _)| Some(way.into())));
+    print_line("divided by those of", comparisons.iter().map(|&(_, peer)| Some(peer.into())));
     for (index, sample) in samples.iter().enumerate() {
-        let cells = columns.each_ref().map(|column| column[index].map(|pair| pair.ratio()));
-        if cells.iter().any(Option::is_some) {
+        let pairs = columns.iter().map(|column| column[index]);
+        if pairs.clone().any(|pair| pair.is_some()) {
             let label = format!("{} v{}, {} bytes", sample.name, sample.version, sample.body.len());
-            print_line(&label, cells.map(|ratio| Some(format!("{:.2}", ratio?))));
+            print_line(&label, pairs.map(|pair| Some(format!("{:.2}", pair?.ratio()))));
         }
     }
 
-    let columns = columns.map(|column| Vec::from_iter(column.into_iter().flatten()));
+    let columns = columns.into_iter().map(|column| Vec::from_iter(column.into_iter().flatten()));
+    let columns = Vec::from_iter(columns);
     let print = |label, cell: fn(&[Pair]) -> Option<String>| {
-        print_line(label, columns.each_ref().map(|pairs| cell(pairs)));
+        print_line(label, columns.iter().map(|pairs| cell(pairs)));
     };
     print("Median", |pairs| Some(format!("{:.2}", median(&sorted_ratios(pairs))?)));
     print("Worst", |pairs| Some(format!("{:.2}", sorted_ratios(pairs).last()?)));
@@ -60,9 +84,9 @@ impl Pair {
     }
 }
 
-fn print_line(label: &str, cells: [Option<String>; PEERS.len()]) {
+fn print_line(label: &str, cells: impl Iterator<Item = Option<String>>) {
     let cells = cells.map(|cell| format!("{:>16}", cell.as_deref().unwrap_or("-")));
-    println!("{label:33}{}", cells.concat());
+    println!("{label:33}{}", String::from_iter(cells));
 }
 
 fn sorted_ratios(pairs: &[Pair]) -> Vec<f64> {

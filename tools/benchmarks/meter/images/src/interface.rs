@@ -20,6 +20,8 @@ pub const LARGE_VALUE: usize = 1 << 17;
 pub const FLASH: usize = 0x4000;
 /// The number of bytes at the start of a writing program's input, which are for its arrays and its output.
 pub const FREE_MEMORY: usize = 0x8000;
+/// The size of a chunk in bytes, for the cases whose names have no other.
+pub const CHUNK: u16 = 512;
 
 /// The services of the meter. An image runs `svc` with one of these in `r0`, the address and the length of a slice in `r1` and
 /// `r2`, and a number in `r3`. The result is in `r0`.

@@ -2,6 +2,7 @@
 //! count.
 #![no_std]
 
+mod capturing;
 mod drivers;
 pub mod interface;
 mod loader;

@@ -2,6 +2,7 @@
 
 use crate::interface::FREE_MEMORY;
 use core::mem::MaybeUninit;
+use kafka_codec::capture::heapless::{String, Vec};
 
 /// Reads the values of a message. Each number and each length takes eight bytes.
 ///
@@ -43,10 +44,42 @@ impl Loader {
         Some(unsafe { str::from_utf8_unchecked(self.bytes()?) })
     }
 
+    /// Reads bytes with their length, and appends them to `to`.
+    #[inline(always)]
+    pub fn copy_bytes<const N: usize>(&mut self, to: &mut Vec<u8, N>) -> Option<()> {
+        for byte in self.bytes()? {
+            *Self::append(to)? = *byte;
+        }
+        Some(())
+    }
+
+    /// Reads a string with its length, and appends it to `to`.
+    #[inline(always)]
+    pub fn copy_string<const N: usize>(&mut self, to: &mut String<N>) -> Option<()> {
+        // SAFETY: The meter passes the bytes of a `str`, and the program ends if they do not fit.
+        self.copy_bytes(unsafe { to.as_mut_vec() })
+    }
+
+    /// Appends a default element to `to`, and returns it.
+    #[inline(always)]
+    pub fn append<T: Default, const N: usize>(to: &mut Vec<T, N>) -> Option<&mut T> {
+        let len = to.len();
+        to.spare_capacity_mut().first_mut()?.write(T::default());
+        // SAFETY: The element after the first `len` has just been written.
+        unsafe { to.set_len(len + 1) };
+        to.last_mut()
+    }
+
     /// Reads the length of an array, and allocates its elements.
     #[inline(always)]
     pub fn array<T>(&mut self) -> Option<&'static mut [MaybeUninit<T>]> {
         let len = self.number()? as usize;
+        self.allocate(len)
+    }
+
+    /// Allocates `len` elements.
+    #[inline(always)]
+    pub fn allocate<T>(&mut self, len: usize) -> Option<&'static mut [MaybeUninit<T>]> {
         let size = len * size_of::<T>() + align_of::<T>();
         let (memory, rest) = core::mem::take(&mut self.free).split_at_mut_checked(size)?;
         self.free = rest;

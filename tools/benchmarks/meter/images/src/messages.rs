@@ -166,4 +166,22 @@ macro_rules! describe {
             group_instance_id: str or null,
         }}
     };
+    // This message is only written as a captured struct.
+    (offset_commit, $then:ident) => {
+        $crate::$then! { offset_commit, 8, OffsetCommitRequest {
+            group_id: str,
+            generation_id_or_member_epoch: i32,
+            member_id: str,
+            group_instance_id: str or null,
+            topics: [OffsetCommitRequestTopic {
+                name: str,
+                partitions: [OffsetCommitRequestPartition {
+                    partition_index: i32,
+                    committed_offset: i64,
+                    committed_leader_epoch: i32,
+                    committed_metadata: str or null,
+                }],
+            }],
+        }}
+    };
 }

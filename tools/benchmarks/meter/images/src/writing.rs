@@ -40,6 +40,40 @@ macro_rules! compose {
     (@source $value:expr; $kind:ident $(or null)?) => { $value };
 }
 
+/// Encodes the program's own data field by field with an `Encoder`, in a version that is known only at run time.
+#[macro_export]
+macro_rules! encoder {
+    ($($module:ident)::+, $version:literal, $name:ident $fields:tt) => {
+        use kafka_codec::{Encoder, Message, api::$($module)::+ as api};
+
+        $crate::plain!($name $fields);
+        $crate::count_writing!($name, $name $fields, |data, buffer| { write(data, buffer).ok() });
+
+        fn write(data: &$name, buffer: &mut [u8]) -> kafka_codec::Result<usize> {
+            let mut to = Encoder::new(&api::$name::SCHEMA, core::hint::black_box($version), buffer)?;
+            $crate::encoder!(@fields to, data; $name $fields);
+            to.finish()
+        }
+    };
+    (@fields $to:ident, $value:expr; $name:ident { $($field:ident: $kind:tt $(or $null:ident)?,)+ }) => {
+        $( $crate::encoder!(@put $to, api::$name::$field, $value.$field; $kind $(or $null)?)?; )+
+    };
+    (@put $to:ident, $field:expr, $value:expr; $kind:tt or null) => {
+        match $value {
+            Some(value) => $crate::encoder!(@put $to, $field, value; $kind),
+            None => $to.put_null($field),
+        }
+    };
+    (@put $to:ident, $field:expr, $value:expr; [$name:ident $fields:tt]) => {
+        $to.each($field, $value, |to, element| {
+            $crate::encoder!(@fields to, element; $name $fields);
+            Ok(())
+        })
+    };
+    (@put $to:ident, $field:expr, $value:expr; [$number:ident]) => { $to.put_all($field, $value.iter().copied()) };
+    (@put $to:ident, $field:expr, $value:expr; $kind:ident) => { $to.put($field, $value) };
+}
+
 /// Writes the same bytes from the program's own data without the codec, with a [`Writer`](crate::Writer).
 #[macro_export]
 macro_rules! by_hand {
@@ -102,10 +136,17 @@ macro_rules! plain {
 }
 
 /// Defines an entry point that loads a `$type` from the input, counts the instructions of `$write`, and outputs the bytes.
-/// `$write` returns their number.
+/// `$write` returns their number. The second argument is the description of the message, or code that loads the value.
 #[macro_export]
 macro_rules! count_writing {
     ($type:ty, $name:ident $fields:tt, |$data:ident, $buffer:ident| $write:block) => {
+        $crate::count_writing!(
+            $type,
+            |from| { $crate::count_writing!(@load from; $name $fields) },
+            |$data, $buffer| $write
+        );
+    };
+    ($type:ty, |$from:ident| $load:block, |$data:ident, $buffer:ident| $write:block) => {
         $crate::entry!(|input| {
             let ($data, $buffer) = &mut load(input)?;
             let ($data, $buffer) = (&*$data, &mut **$buffer);
@@ -118,9 +159,9 @@ macro_rules! count_writing {
         #[inline(never)]
         #[allow(clippy::needless_update, reason = "only the structs of the codec have further fields")]
         fn load(input: &'static mut [u8]) -> Option<($type, &'static mut [u8])> {
-            let mut from = $crate::Loader::new(input)?;
-            let data = $crate::count_writing!(@load from; $name $fields);
-            Some((data, from.into_free_memory()))
+            let mut $from = $crate::Loader::new(input)?;
+            let data = $load;
+            Some((data, $from.into_free_memory()))
         }
     };
     (@load $from:ident; $kind:tt or null) => {

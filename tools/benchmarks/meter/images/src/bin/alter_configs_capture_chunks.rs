@@ -1,0 +1,7 @@
+#![no_std]
+#![no_main]
+
+#[path = "captures/alter_configs.rs"]
+mod captured;
+
+board::capture_chunks!(captured::Change);

@@ -1,0 +1,7 @@
+#![no_std]
+#![no_main]
+
+#[path = "captures/api_versions.rs"]
+mod captured;
+
+board::capture_chunks!(captured::Supported);

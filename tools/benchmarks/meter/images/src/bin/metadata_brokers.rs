@@ -1,0 +1,7 @@
+#![no_std]
+#![no_main]
+
+#[path = "captures/brokers.rs"]
+mod captured;
+
+board::capture_whole!(captured::Cluster);

@@ -1,0 +1,4 @@
+#![no_std]
+#![no_main]
+
+board::describe!(metadata, capture_all);
