@@ -112,6 +112,10 @@ macro_rules! capture_write {
     };
     (@load $from:ident, $place:expr; str) => { $from.copy_string($place)? };
     (@load $from:ident, $place:expr; records) => { $from.copy_bytes($place)? };
+    // A copy of the array would link `memmove`.
+    (@load $from:ident, $place:expr; uuid) => {
+        $place.0 = core::hint::black_box(u128::from_ne_bytes(*$from.bytes()?.first_chunk()?)).to_ne_bytes()
+    };
     (@load $from:ident, $place:expr; $kind:ident) => { *$place = $crate::count_writing!(@load $from; $kind) };
 }
 

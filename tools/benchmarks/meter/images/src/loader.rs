@@ -48,7 +48,8 @@ impl Loader {
     #[inline(always)]
     pub fn copy_bytes<const N: usize>(&mut self, to: &mut Vec<u8, N>) -> Option<()> {
         for byte in self.bytes()? {
-            *Self::append(to)? = *byte;
+            // The compiler would otherwise replace the loop with a `memmove`, which counts as flash.
+            *Self::append(to)? = core::hint::black_box(*byte);
         }
         Some(())
     }
@@ -64,10 +65,17 @@ impl Loader {
     #[inline(always)]
     pub fn append<T: Default, const N: usize>(to: &mut Vec<T, N>) -> Option<&mut T> {
         let len = to.len();
-        to.spare_capacity_mut().first_mut()?.write(T::default());
-        // SAFETY: The element after the first `len` has just been written.
-        unsafe { to.set_len(len + 1) };
-        to.last_mut()
+        if len == N {
+            return None;
+        }
+        // SAFETY: The element is within the capacity, and is written before the length includes it. The safe methods are not
+        // always inlined, and would then count as flash.
+        unsafe {
+            let element = to.as_mut_ptr().add(len);
+            element.write(T::default());
+            to.set_len(len + 1);
+            Some(&mut *element)
+        }
     }
 
     /// Reads the length of an array, and allocates its elements.
