@@ -24,10 +24,7 @@ pub(crate) fn decode_request_header(
         unknown_tagged_fields: Reading::begin::<AnyVersion, RequestHeader<'_>>(&mut reader, cx)
             .unknown_tagged_fields(),
     };
-    if reader.has_failed() {
-        return Err(reader.error(frame));
-    }
-    Ok((header, reader.rest()))
+    reader.error(frame).map_or(Ok((header, reader.rest())), Err)
 }
 
 /// Reads the client id, or returns its default if this version lacks it.
