@@ -5,14 +5,14 @@
 
 // This file has what all calls share. The modules have their requests, and read their fields.
 
-/// Pins a version for both the request and its response.
+/// Pins a version for both the request and its response. If only some fields are `$wanted`, the throttle time has to be one.
 macro_rules! pin {
-    ($request:ident, $response:ident: $version:literal of $message:ident) => {
+    ($request:ident, $response:ident: $version:literal of $message:ident $(, only $wanted:expr)?) => {
         const $request: $crate::Pinned<$message<'_>, $version> = $crate::Pinned::NEWEST;
         const $response: super::Expected = super::Expected {
             steps: $crate::stream::outline!(
                 <$message<'_> as $crate::Request<'_>>::Response<'_>,
-                $version
+                $version $(, only $wanted)?
             ),
             throttle: $crate::session::throttle_field($crate::ApiKey::$request)
                 .expect("the response has a throttle time")

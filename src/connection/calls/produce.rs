@@ -13,7 +13,11 @@ use crate::session::in_flight::Slot;
 use crate::wire::{Place, VersionSet, WithGaps};
 
 // Redpanda and Event Hubs have no later version.
-pin!(PRODUCE, RESPONSE: 7 of ProduceRequest);
+pin!(PRODUCE, RESPONSE: 7 of ProduceRequest, only &[
+    PartitionProduceResponse::error_code.id(),
+    PartitionProduceResponse::base_offset.id(),
+    ProduceResponse::throttle_time_ms.id(),
+]);
 
 /// The time for which the leader waits for the in-sync replicas.
 const TIMEOUT_MS: i32 = 10_000;

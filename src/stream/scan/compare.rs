@@ -4,8 +4,8 @@ use super::{Scan, Step, Then, outline};
 use crate::api::{
     fetch::FetchResponse,
     list_offsets::ListOffsetsResponse,
-    metadata::{MetadataResponse, MetadataResponseTopic},
-    produce::ProduceResponse,
+    metadata::{MetadataResponse, MetadataResponsePartition, MetadataResponseTopic},
+    produce::{PartitionProduceResponse, ProduceResponse},
     sasl_authenticate::SaslAuthenticateResponse,
     sasl_handshake::SaslHandshakeResponse,
 };
@@ -16,15 +16,17 @@ use crate::stream::{Decoder, EventKind};
 use std::vec::Vec;
 
 macro_rules! responses {
-    ($($message:ident $version:literal),*) => {
-        [$((&$message::SCHEMA, $version, outline!($message<'_>, $version))),*]
+    ($($message:ident $version:literal $(only $wanted:expr)?),*) => {
+        [$((&$message::SCHEMA, $version, outline!($message<'_>, $version $(, only $wanted)?))),*]
     };
 }
 
-/// The responses that connections scan, with their versions and steps.
-pub(super) const RESPONSES: [(&MessageSchema, i16, &[Step]); 6] = responses!(
+/// The responses that connections scan, with their versions and steps. The last two return only some fields.
+pub(super) const RESPONSES: [(&MessageSchema, i16, &[Step]); 8] = responses!(
     ProduceResponse 7, FetchResponse 6, ListOffsetsResponse 2, MetadataResponse 5,
-    SaslHandshakeResponse 1, SaslAuthenticateResponse 1
+    SaslHandshakeResponse 1, SaslAuthenticateResponse 1,
+    ProduceResponse 7 only &[PartitionProduceResponse::base_offset.id(), ProduceResponse::throttle_time_ms.id()],
+    MetadataResponse 5 only &[MetadataResponsePartition::leader_id.id()]
 );
 
 /// A field with its number, length or count, which is -1 for null, and the bytes that follow a length.
@@ -42,6 +44,7 @@ pub fn compare_scan(response: u8, body: &[u8], sizes: &[u8]) -> bool {
         unreachable!()
     };
     let result = decode(message, version, body, &mut decoded);
+    decoded.retain(|(field, ..)| steps.iter().any(|step| step.field == *field && step.is_wanted));
     assert_eq!(scan(steps, body, sizes, &mut scanned), result);
     assert_eq!(scanned, decoded);
     result.is_ok()
@@ -55,7 +58,7 @@ fn scan(steps: &'static [Step], body: &[u8], sizes: &[u8], items: &mut Vec<Item>
         let mut chunk = rest.split_off(..size.min(rest.len())).unwrap_or_default();
         let (end, beyond) = ((body.len() - rest.len()) as u32, rest.len() as u32);
         loop {
-            if let Some((.., bytes)) = items.last_mut() {
+            if let Some((.., bytes)) = items.last_mut().filter(|item| is_length(steps, item.0)) {
                 bytes.extend(scan.take(&mut chunk, usize::MAX));
             }
             let Some(field) = scan.next(&mut chunk, end, beyond)? else { break };

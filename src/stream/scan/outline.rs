@@ -4,10 +4,11 @@ use crate::schema::{FieldId, Kind, MessageSchema, StructSchema};
 use crate::wire::Extent;
 
 /// Returns the steps that read `$message` in `$version`. A message that a scan cannot read does not compile.
+/// A scan returns all fields, or [only](Outline::only) the `$wanted` ones.
 macro_rules! outline {
-    ($message:ty, $version:expr) => {{
+    ($message:ty, $version:expr $(, only $wanted:expr)?) => {{
         use $crate::stream::Outline;
-        const ALL: Outline = Outline::of(&<$message as $crate::Message<'_>>::SCHEMA, $version);
+        const ALL: Outline = Outline::of(&<$message as $crate::Message<'_>>::SCHEMA, $version)$(.only($wanted))?;
         const { &ALL.steps::<{ ALL.len }>() }
     }};
 }
@@ -32,6 +33,8 @@ pub(crate) struct Step {
     pub(super) extent: Extent,
     pub(super) is_nullable: bool,
     pub(super) then: Then,
+    /// `true` if a scan returns the field. It checks the others too.
+    pub(super) is_wanted: bool,
 }
 
 /// The action after a step's bytes have been read.
@@ -60,6 +63,7 @@ impl Outline {
         extent: Extent::STRING,
         is_nullable: false,
         then: Then::Nothing,
+        is_wanted: false,
     };
 
     pub(crate) const fn of(message: &MessageSchema, version: u8) -> Self {
@@ -67,6 +71,23 @@ impl Outline {
         let mut outline = Self { steps: [Self::UNUSED; _], len: 0 };
         outline.add(message.body, version, 0);
         outline
+    }
+
+    /// Lets a scan return only the `wanted` numbers, which have to be in the order of the message.
+    // After a wanted string, a caller could not tell its payload from that of a field that the scan has passed.
+    pub(crate) const fn only(mut self, mut wanted: &[FieldId]) -> Self {
+        let mut at = 0;
+        while at < self.len {
+            let step = &mut self.steps[at];
+            step.is_wanted = matches!(wanted, [next, ..] if next.bits() == step.field.bits());
+            if step.is_wanted {
+                assert!(matches!(step.then, Then::Nothing), "only numbers can be chosen");
+                wanted = wanted.split_at(1).1;
+            }
+            at += 1;
+        }
+        assert!(wanted.is_empty(), "name fields of this version, in their order");
+        self
     }
 
     pub(crate) const fn steps<const LEN: usize>(&self) -> [Step; LEN] {
@@ -90,7 +111,8 @@ impl Outline {
                 }
                 (Kind::Str, true, _) => {
                     let then = Then::Payload { unit: 1 };
-                    self.steps[self.len] = Step { field, size: 2, then, ..Self::UNUSED };
+                    self.steps[self.len] =
+                        Step { field, size: 2, then, is_wanted: true, ..Self::UNUSED };
                     self.len += 1;
                     (4, self.end_array(at, depth))
                 }
@@ -104,7 +126,7 @@ impl Outline {
             };
             let extent = Extent::of(row.kind(), row.is_array());
             let is_nullable = row.nullable().contains(version);
-            self.steps[at] = Step { field, size, extent, is_nullable, then };
+            self.steps[at] = Step { field, size, extent, is_nullable, then, is_wanted: true };
         }
     }
 

@@ -3,6 +3,8 @@
 #![allow(clippy::indexing_slicing, clippy::unwrap_used, reason = "tests may panic")]
 
 use super::compare::{RESPONSES, compare_scan};
+use super::{Scan, outline};
+use crate::api::produce::{PartitionProduceResponse, ProduceResponse};
 use crate::arbitrary;
 use fastrand::Rng;
 use std::vec;
@@ -28,6 +30,27 @@ fn valid_responses_have_the_fields_of_the_decoder() {
         assert!(compare_scan(response, &body, &sizes), "seed {seed}");
         body.extend(b"trailing");
         assert!(compare_scan(response, &body, &sizes), "seed {seed}");
+    }
+}
+
+#[test]
+fn only_the_wanted_field_is_returned_for_each_split() {
+    let offset = PartitionProduceResponse::base_offset.id();
+    let steps =
+        outline!(ProduceResponse<'_>, 7, only & [PartitionProduceResponse::base_offset.id()]);
+    let partition = |offset: i64| [&[0xa5; 6][..], &offset.to_be_bytes(), &[0xa5; 16]].concat();
+    let topic = b"\0\0\0\x01\0\x03abc\0\0\0\x02";
+    let body = [&topic[..], &partition(-2), &partition(0x80 << 32 | 0x80), &[0xa5; 4]].concat();
+    for split in 0..=body.len() {
+        let (mut scan, mut found) = (Scan::new(steps), Vec::new());
+        for (mut chunk, end) in [(&body[..split], split), (&body[split..], body.len())] {
+            let beyond = (body.len() - end) as u32;
+            while let Some(field) = scan.next(&mut chunk, end as u32, beyond).unwrap() {
+                found.push((field, scan.value()));
+            }
+            assert!(chunk.is_empty() && scan.is_done() == (beyond == 0), "split at {split}");
+        }
+        assert_eq!(found, [(offset, -2), (offset, 0x80 << 32 | 0x80)], "split at {split}");
     }
 }
 
