@@ -78,7 +78,7 @@ impl<F: NorFlash> Chip<F> {
     fn frame_at_or_next(&mut self, at: u32, scan: &mut Scan) -> Result<Option<Frame>, Fault> {
         if !self.can_have_frame(scan, at) {
             return Ok(None);
-        } else if let Some(frame) = self.read_frame(at, Reading::Quick, &mut |_| {})? {
+        } else if let Some(frame) = self.read_frame(at, Reading::Quick, None)? {
             scan.used = Self::end_of(&frame);
             return Ok(Some(frame));
         }
@@ -100,7 +100,7 @@ impl<F: NorFlash> Chip<F> {
         // After a torn frame, blank units may be a part of its payload.
         while at < scan.page + Self::PAGE && (scan.used > start || at - start < blank_run) {
             if !self.is_blank_at(at)? {
-                if let Some(frame) = self.read_frame(at, Reading::Careful, &mut |_| {})? {
+                if let Some(frame) = self.read_frame(at, Reading::Careful, None)? {
                     scan.used = Self::end_of(&frame);
                     return Ok(Some(frame));
                 }

@@ -52,6 +52,16 @@ fn records_and_the_state_have_the_specified_bytes() {
 }
 
 #[test]
+fn a_value_of_any_length_has_the_specified_bytes() {
+    for len in 0..=33 {
+        let (flash, value) = (chip(), Vec::from_iter(1..=len));
+        boot(&CONFIG, &flash).send(&value).unwrap();
+        let expected = frame(0x2000, 1, 3, 0, &value);
+        assert_eq!(flash.model.chip().bytes[0x2000..][..expected.len()], expected);
+    }
+}
+
+#[test]
 fn the_fields_of_the_state_are_where_the_specification_says() {
     let (cluster, flash) = (cluster(), chip());
     cluster.set_cluster_id("west");
@@ -149,6 +159,15 @@ fn foreign_data_is_left_until_it_is_erased() {
         assert_untouched(&flash, 0..0x4000, Cause::ForeignData);
         erase(flash.clone(), 0..0x4000).unwrap();
         assert_eq!(wake(&CONFIG, &flash, &cluster, &["1"]).delivered, 1);
+    }
+}
+
+#[test]
+fn one_foreign_byte_is_found_anywhere_in_a_read() {
+    for at in 0x2000..0x2040 {
+        let flash = chip();
+        flash.model.chip().bytes[at] = 0xfe;
+        assert_untouched(&flash, 0..0x4000, Cause::ForeignData);
     }
 }
 

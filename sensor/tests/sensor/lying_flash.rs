@@ -53,6 +53,21 @@ fn no_misread_of_a_record_that_spans_pages_has_an_effect() {
 }
 
 #[test]
+fn a_stuck_bit_in_any_byte_of_a_unit_spoils_no_record() {
+    // The record's second unit has only bytes of its value.
+    for at in 0x820..0x840 {
+        for (stuck, value) in [(0, [0x55; 64]), (1, [0xaa; 64])] {
+            let (cluster, flash) = (cluster(), Blocking::<32, 1024>::blank(4, 0xff));
+            flash.model.chip().stuck.push((at, 1, stuck));
+            let mut sensor = boot(&CONFIG, &flash);
+            sensor.send(&value).unwrap();
+            flush(&mut sensor, &cluster).unwrap();
+            assert_eq!(cluster.values(TOPIC, 0), [value], "stuck at {stuck} in {at:#x}");
+        }
+    }
+}
+
+#[test]
 fn no_misread_hides_the_records_after_a_torn_one() {
     let flash = Blocking::<32, 1024>::blank(4, 0xff);
     boot(&CONFIG, &flash).send(b"1").unwrap();

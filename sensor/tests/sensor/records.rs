@@ -18,6 +18,26 @@ fn the_buffer_limits_a_record_and_a_page_does_not() {
     }
 }
 
+/// Delivers values that end at each byte of a unit, in one frame and in two, with and without a timestamp.
+fn deliver_each_length<const W: usize>(erased: u8) {
+    let (cluster, flash) = (cluster(), Blocking::<W, 128>::blank(40, erased));
+    let mut sensor = boot(&CONFIG, &flash);
+    for len in 0..=140 {
+        let values = [Vec::from_iter(1..=len), Vec::from_iter((1..=len).rev())];
+        sensor.send(&values[0]).unwrap();
+        sensor.send_at(&values[1], cluster.timestamp()).unwrap();
+        flush(&mut sensor, &cluster).unwrap();
+        assert!(cluster.values(TOPIC, 0).ends_with(&values), "{len} bytes in words of {W}");
+    }
+}
+
+#[test]
+fn values_of_each_length_arrive_with_each_size_of_unit() {
+    deliver_each_length::<1>(0xff);
+    deliver_each_length::<16>(0);
+    deliver_each_length::<32>(0xff);
+}
+
 #[test]
 fn a_record_that_is_larger_than_the_store_drops_nothing() {
     let config = CONFIG.drop_oldest(true);
