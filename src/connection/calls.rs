@@ -175,9 +175,11 @@ impl<const N: usize> BufferedSession<'_, N> {
 
     /// Reads the next field of the last call's response, and sets the session's throttle time if it is that.
     fn next_field(&mut self) -> Result<Next> {
-        if !self.has_last_header()? {
-            return Ok(Next::Waiting);
-        }
+        if self.has_last_header()? { self.scan_field() } else { Ok(Next::Waiting) }
+    }
+
+    #[inline(never)] // The scan's variables stay off the stack while a header is read.
+    fn scan_field(&mut self) -> Result<Next> {
         let (at, left) = (self.session.incoming.position(), self.session.body_left());
         let field = self.scan_body(|scan, input| {
             let len = input.len() as u32;
