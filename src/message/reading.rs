@@ -1,6 +1,7 @@
 //! Reads the fields of a structure, one after another.
 
 use super::fields::{self, Next};
+use super::tags::EncodedFields;
 use super::{FieldType, TaggedFields};
 use crate::schema::{Kind, StructSchema};
 use crate::wire::{Context, Reader, VersionSet};
@@ -81,6 +82,7 @@ tuned! {
         if reader.__has_no_tags() {
             return TaggedFields::None;
         }
-        reader.apart(|reader| TaggedFields::__read_unknown(reader, cx, of))
+        // The variant is named here, so that an iterator need not test at run time whether it stands for `None`.
+        TaggedFields::Encoded(reader.apart(|reader| EncodedFields::read(reader, cx, of)))
     }
 }
