@@ -32,7 +32,7 @@ struct Typed {
     again: Result<Result<Vec<u8>>>,
     /// The results of capturing all fields from the whole body and from chunks: `true` if they equal those of the struct.
     all_fields: [Result<bool>; 2],
-    no_field: Result<()>,
+    no_field: [Result<()>; 2],
 }
 
 type Read = fn(&Input<'_>) -> Typed;
@@ -70,22 +70,24 @@ where
     M::With<'static>: Message<'static>,
     Nothing: Capture<Of = M::With<'static>>,
 {
-    let Input { mode, version, body, chunk_size } = *input;
+    let Input { mode, version, body, .. } = *input;
     let decoded = M::decode_with_mode(mode, version, body);
     let equals = |kept| decoded.as_ref().is_ok_and(|decoded| decoded.equals(&kept));
-    let from_chunks = || {
-        let mut decoder = M::Container::decoder_with_mode(mode, version, body.len())?;
-        body.chunks(chunk_size).try_for_each(|chunk| decoder.push(chunk))?;
-        // A message without bytes has no chunk.
-        decoder.push(&[])?;
-        decoder.finish()
-    };
     let whole = M::Container::decode_with_mode(mode, version, body);
     Typed {
-        all_fields: [whole.map(equals), from_chunks().map(equals)],
-        no_field: Nothing::decode_with_mode(mode, version, body).map(drop),
+        all_fields: [whole.map(equals), from_chunks(input).map(equals)],
+        no_field: [Nothing::decode_with_mode(mode, version, body), from_chunks(input)]
+            .map(|kept| kept.map(drop)),
         again: decoded.map(|decoded| decoded.encode_to_vec(version)),
     }
+}
+
+fn from_chunks<C: Capture<Of: Message<'static>>>(input: &Input<'_>) -> Result<C> {
+    let mut decoder = C::decoder_with_mode(input.mode, input.version, input.body.len())?;
+    input.body.chunks(input.chunk_size).try_for_each(|chunk| decoder.push(chunk))?;
+    // A message without bytes has no chunk.
+    decoder.push(&[])?;
+    decoder.finish()
 }
 
 /// Compares the results of the typed code with those of events. Returns `true` if the struct was decoded.
@@ -98,7 +100,7 @@ fn compare(message: &MessageSchema, input: &Input<'_>, typed: Typed) -> bool {
         assert_eq!(captured, decoded.map(|()| true), "{}", case());
     }
     let events = events(message, input);
-    assert_eq!(typed.no_field, events, "{}", case());
+    assert_eq!(typed.no_field, [events; 2], "{}", case());
     // Lenient events leave it to the program to check text.
     if mode == Mode::Strict || !decoded.is_err_and(|error| error.kind == ErrorKind::InvalidUtf8) {
         assert_eq!(decoded, events, "{}", case());

@@ -1,14 +1,14 @@
 //! Keeps arrays: all of their elements, or the first ones.
 
-use super::cursor::Part;
 use super::keep::check_whole;
 use super::payload::{Payload, Refusal, take_payload};
+use super::walking::{begin_array, walk_elements, walk_past};
 use super::{CaptureField, Cursor};
-use crate::message::{Array, FieldType, Records, pass_elements};
+use crate::message::{Array, FieldType, Records};
 use crate::schema::FieldId;
-use crate::stream::{Chunk, EventKind};
-use crate::wire::{Context, ForCapture, VersionSet, Writer, split_count};
-use core::ops::DerefMut;
+use crate::stream::{Chunk, EventKind, Walk};
+use crate::wire::{Context, VersionSet, Writer};
+use core::ops::{DerefMut, Range};
 use heapless::{LenType, Vec, VecView};
 
 /// Keeps all elements, or fails if there are too many.
@@ -28,18 +28,12 @@ where
     }
 
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, level: u8) -> bool {
-        if let Some(count) = count(cursor, level)
-            && count as usize > N
-        {
-            return cursor.overflow(N, count);
-        }
-        take_elements(self.as_mut_view(), cursor, level)
+        take_element(self.as_mut_view(), None, cursor, level)
     }
 
     #[inline(always)]
-    fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
-        let (count, rest) = split_count(bytes, cx)?;
-        take_whole_elements(self.as_mut_view(), (count <= N).then_some(count)?, rest, cx)
+    fn walk(&mut self, walk: &mut Walk<'_, '_>, cx: Context) -> Option<()> {
+        walk_all(self.as_mut_view(), walk, cx)
     }
 
     fn is_absent(&self, _: Array<'static, F>) -> bool {
@@ -91,18 +85,12 @@ impl<F: FieldType<'static>, T: CaptureField<F>, const N: usize> CaptureField<Arr
     }
 
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, level: u8) -> bool {
-        if let Some(count) = count(cursor, level) {
-            self.total = count;
-        }
-        take_elements(self.kept.as_mut_view(), cursor, level)
+        take_element(self.kept.as_mut_view(), Some(&mut self.total), cursor, level)
     }
 
     #[inline(always)]
-    fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
-        let (count, rest) = split_count(bytes, cx)?;
-        self.total = count as u32;
-        let rest = take_whole_elements(self.kept.as_mut_view(), count.min(N), rest, cx)?;
-        pass_elements::<ForCapture, F>(rest, count.saturating_sub(N), cx)
+    fn walk(&mut self, walk: &mut Walk<'_, '_>, cx: Context) -> Option<()> {
+        walk_first(self.kept.as_mut_view(), &mut self.total, walk, cx)
     }
 
     fn is_absent(&self, _: Array<'static, F>) -> bool {
@@ -160,101 +148,110 @@ impl Payload for FirstBytes<'_> {
     }
 }
 
-/// Returns the number of elements if the event is the start of this array, not of an array inside
-/// it.
-fn count(cursor: &Cursor<'_, '_>, level: u8) -> Option<u32> {
-    match cursor.kind() {
-        Some(EventKind::Array(_, count)) if cursor.is_own(level) => Some(count),
-        _ => None,
-    }
-}
-
-/// Captures elements until `kept` is full, and skips the others. Returns `true` at the end of the
-/// array. Arrays of all capacities share this function, which saves flash.
-pub(super) fn take_elements<F: FieldType<'static>, T: CaptureField<F>>(
+/// Implements [`CaptureField::take`]. An array that may be truncated has a `total`.
+///
+/// Arrays of all capacities share this function and the next two, which saves flash.
+pub(super) fn take_element<F, T: CaptureField<F>>(
     kept: &mut (impl Elements<F, T> + ?Sized),
+    total: Option<&mut u32>,
     cursor: &mut Cursor<'_, '_>,
     level: u8,
 ) -> bool {
-    loop {
-        let part = cursor.part(level);
-        match part {
-            Part::Begin => kept.begin(),
-            Part::NewElement | Part::Element => {
-                if matches!(part, Part::NewElement) {
-                    kept.add(T::absent(F::DEFAULT));
-                }
-                if let Some(element) = kept.last_mut()
-                    && !element.take(cursor, level)
-                {
-                    return false;
-                }
-            }
-            Part::End => return true,
-            Part::Stop => return false,
+    let Some(&EventKind::Array(_, count)) = cursor.own(level) else {
+        let Some(index) = cursor.decoder.index_at(level.wrapping_sub(1)) else { return false };
+        if index as usize == kept.len() {
+            kept.add();
         }
-        // An element that is whole in the chunk needs no events.
-        while !kept.is_full()
-            && let Some((bytes, cx)) = cursor.next_element()
-        {
-            kept.add(T::absent(F::DEFAULT));
-            let Some(rest) = kept.last_mut().and_then(|element| element.take_whole(bytes, cx))
-            else {
-                kept.remove_last();
-                break;
-            };
-            cursor.end_element(bytes.len() - rest.len());
-        }
-        cursor.next_part(kept.is_full());
+        return kept.get_mut(index as usize).is_some_and(|element| element.take(cursor, level));
+    };
+    match total {
+        Some(total) => *total = count,
+        None if count as usize > kept.bound() => return cursor.overflow(kept.bound(), count),
+        None => {}
+    }
+    // In lenient mode, a message may contain a tagged field twice.
+    kept.shorten(0);
+    true
+}
+
+tuned! {
+    /// Implements [`CaptureField::walk`] for an array that has to fit.
+    pub(super) fn walk_all<F: FieldType<'static>, T: CaptureField<F>>(
+        kept: &mut (impl Elements<F, T> + ?Sized),
+        walk: &mut Walk<'_, '_>,
+        cx: Context,
+    ) -> Option<()> {
+        let elements = begin(kept, kept.bound(), walk, cx)?;
+        walk_elements(walk, elements, #[inline(always)] |walk, _| walk_element(kept, walk, cx))
     }
 }
 
-/// Captures `count` elements from the start of `bytes`, and returns the bytes after them. `kept` has room for them.
-#[inline(always)]
-pub(super) fn take_whole_elements<'i, F: FieldType<'static>, T: CaptureField<F>>(
-    kept: &mut (impl Elements<F, T> + ?Sized),
-    count: usize,
-    mut bytes: &'i [u8],
-    cx: Context,
-) -> Option<&'i [u8]> {
-    kept.begin();
-    for _ in 0..count {
-        kept.add(T::absent(F::DEFAULT));
-        bytes = kept.last_mut()?.take_whole(bytes, cx.element())?;
+tuned! {
+    /// Captures the elements that fit and the number of all, and passes the others.
+    fn walk_first<F: FieldType<'static>, T: CaptureField<F>>(
+        kept: &mut VecView<T>,
+        total: &mut u32,
+        walk: &mut Walk<'_, '_>,
+        cx: Context,
+    ) -> Option<()> {
+        let elements = begin(kept, usize::MAX, walk, cx)?;
+        *total = elements.end;
+        walk_elements(walk, elements, #[inline(always)] |walk, index| {
+            if (index as usize) < kept.capacity() { walk_element(kept, walk, cx) } else { walk_past::<F>(walk, cx.element()) }
+        })
     }
-    Some(bytes)
+}
+
+/// Calls [`begin_array`], and removes an element that an earlier walk has added but not begun.
+#[inline(always)]
+fn begin<F: FieldType<'static>, T>(
+    kept: &mut (impl Elements<F, T> + ?Sized),
+    bound: usize,
+    walk: &mut Walk<'_, '_>,
+    cx: Context,
+) -> Option<Range<u32>> {
+    let elements = begin_array::<F>(walk, bound, cx)?;
+    kept.shorten(elements.start as usize + usize::from(walk.resumes));
+    Some(elements)
+}
+
+/// Captures the next element, or the rest of the last one.
+#[inline(always)]
+fn walk_element<F, T: CaptureField<F>>(
+    kept: &mut (impl Elements<F, T> + ?Sized),
+    walk: &mut Walk<'_, '_>,
+    cx: Context,
+) -> Option<()> {
+    if !walk.resumes {
+        kept.add();
+    }
+    kept.last_mut()?.walk(walk, cx.element())
 }
 
 /// A vector that keeps the elements of an array of `F`.
 pub(super) trait Elements<F, T>: DerefMut<Target = [T]> {
-    /// Removes all elements.
-    fn begin(&mut self);
+    /// Returns the maximum number of elements.
+    fn bound(&self) -> usize;
 
-    /// Adds an element. The vector is not full.
-    fn add(&mut self, element: T);
+    /// Removes the elements after the first `len`.
+    fn shorten(&mut self, len: usize);
 
-    /// Removes the last element.
-    fn remove_last(&mut self);
-
-    /// Returns `true` if there is no room for another element.
-    fn is_full(&self) -> bool;
+    /// Adds an element with the defaults, if there is room.
+    fn add(&mut self);
 }
 
-impl<F, T: CaptureField<F>, LenT: LenType> Elements<F, T> for VecView<T, LenT> {
-    fn begin(&mut self) {
-        self.clear();
+impl<F: FieldType<'static>, T: CaptureField<F>, LenT: LenType> Elements<F, T> for VecView<T, LenT> {
+    fn bound(&self) -> usize {
+        self.capacity()
     }
 
-    fn add(&mut self, element: T) {
-        _ = self.push(element);
+    fn shorten(&mut self, len: usize) {
+        self.truncate(len);
     }
 
-    fn remove_last(&mut self) {
-        self.truncate(self.len().saturating_sub(1));
-    }
-
-    fn is_full(&self) -> bool {
-        self.len() == self.capacity()
+    #[inline(always)]
+    fn add(&mut self) {
+        _ = self.push(T::absent(F::DEFAULT));
     }
 }
 

@@ -95,6 +95,20 @@
 /// }
 /// # fn main() {}
 /// ```
+///
+/// An EndTxn request cannot be written without `committed`, since the default would abort the transaction:
+///
+/// ```compile_fail,E0080
+/// # use kafka_codec::{api::end_txn::*, capture::Capture};
+/// kafka_codec::capture! {
+///     pub struct End: EndTxnRequest {
+///         pub producer_id: i64,
+///     }
+/// }
+/// # fn main() {
+/// End { producer_id: 1 }.encode(3, &mut [0; 32]);
+/// # }
+/// ```
 #[macro_export]
 macro_rules! capture {
     ($(
@@ -117,8 +131,6 @@ macro_rules! capture {
 
             type __Of = $($of)::+<'static>;
             const __DEFAULT: __Of = <__Of as $crate::define::FieldType<'static>>::DEFAULT;
-            /// A set of the fields that are kept, with one bit for each field.
-            const __WANTED: u64 = 0 $( | __support::bit($crate::__captured!(__Of, $field).index()) )*;
 
             // Binds each field's default to the name that the user wrote, so that the compiler reports a
             // wrong type at that name, and only once for all functions.
@@ -139,35 +151,23 @@ macro_rules! capture {
                     cursor: &mut $crate::capture::Cursor<'_, '_>,
                     level: u8,
                 ) -> bool {
-                    if cursor.begins_again(level) {
+                    let Some(index) = cursor.field(level, <Self as __support::Keep>::THROTTLE) else {
+                        // In lenient mode, a message may contain a tagged field twice.
                         self.__reset(__DEFAULT);
-                    }
-                    let __Of { $( $field, )* .. } = __DEFAULT;
-                    const __THROTTLE: u64 = {
-                        #[allow(unused_imports, reason = "only for types without the field")]
-                        use __support::Unthrottled as _;
-                        __support::throttle_bit(<__Of>::throttle_time_ms.id())
+                        return true;
                     };
-                    let mut index = cursor.field(level, __WANTED | __THROTTLE);
-                    loop {
-                        let is_throttle = cursor.takes_throttle(index, __THROTTLE);
-                        let is_whole = $(
-                            if index == const { $crate::__captured!(__Of, $field).index() } {
-                                $field.__take::<$ty>(&mut self.$field, cursor, level + 1)
-                            } else
-                        )* {
-                            is_throttle
-                        };
-                        if !is_whole {
-                            return index == __support::END;
+                    let __Of { $( $field, )* .. } = __DEFAULT;
+                    $(
+                        if index == const { $crate::__captured!(__Of, $field).index() } {
+                            return $field.__take::<$ty>(&mut self.$field, cursor, level + 1);
                         }
-                        index = cursor.next_field(level, __WANTED | __THROTTLE);
-                    }
+                    )*
+                    false
                 }
 
                 #[inline(always)]
-                fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: __support::Context) -> Option<&'i [u8]> {
-                    __support::take_structure::<__Of>(self, bytes, cx)
+                fn walk(&mut self, walk: &mut __support::Walk<'_, '_>, cx: __support::Context) -> Option<()> {
+                    __support::walk_structure::<__Of>(self, walk, cx)
                 }
 
                 fn is_absent(&self, default: __Of) -> bool {
@@ -182,6 +182,10 @@ macro_rules! capture {
                     cx: __support::Context,
                     field: __support::FieldId,
                 ) {
+                    const {
+                        let aborts = __support::aborts::<__Of>(<Self as __support::Keep>::WANTED);
+                        assert!(!aborts, "declare `committed`, or this request aborts the transaction");
+                    }
                     let mut base: $($of)::+<'_> = $crate::define::FieldType::PRESET;
                     $( $crate::__lend_unknown_tags!($field, self.$field, base); )*
                     $crate::define::FieldType::write_fields::<__V>(&base, &mut &*self, writer, cx, field);
@@ -222,17 +226,28 @@ macro_rules! capture {
 
             #[allow(unused_variables, reason = "not every declaration has fields")]
             impl __support::Keep for $name {
-                const WANTED: u64 = __WANTED;
+                const WANTED: u32 = 0 $( | __support::bit($crate::__captured!(__Of, $field).index()) )*;
+                const WANTS_UNKNOWN_TAGS: bool =
+                    false $( || $crate::__captured!(__Of, $field).index() == __support::FieldId::UNKNOWN )*;
+                const THROTTLE: Option<u8> = {
+                    #[allow(unused_imports, reason = "only for types without the field")]
+                    use __support::Unthrottled as _;
+                    __support::throttle_index(<__Of>::throttle_time_ms.id())
+                };
 
-                #[cfg_attr(not(debug_assertions), inline(always))]
-                fn keep<'i>(&mut self, index: u8, bytes: &'i [u8], cx: __support::Context) -> Option<&'i [u8]> {
+                #[inline(always)]
+                fn keep<'a, __T: $crate::define::FieldType<'a>, const __INDEX: u8>(
+                    &mut self,
+                    walk: &mut __support::Walk<'_, '_>,
+                    cx: __support::Context,
+                ) -> Option<()> {
                     let __Of { $( $field, )* .. } = __DEFAULT;
                     $(
-                        if index == const { $crate::__captured!(__Of, $field).index() } {
-                            return $field.__take_whole::<$ty>(&mut self.$field, bytes, cx);
+                        if const { __INDEX == $crate::__captured!(__Of, $field).index() } {
+                            return $field.__walk::<$ty>(&mut self.$field, walk, cx);
                         }
                     )*
-                    None
+                    __support::walk_past::<__T>(walk, cx)
                 }
             }
 

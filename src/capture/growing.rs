@@ -2,14 +2,14 @@
 //!
 //! None of them reserves the length that a message claims, since the bytes may never arrive.
 
-use super::array::{Elements, put_elements, take_elements, take_whole_elements};
+use super::array::{Elements, put_elements, take_element, walk_all};
 use super::payload::{Payload, take_payload};
 use super::text::{Appended, Cut, push};
 use super::{CaptureField, Cursor, Text};
 use crate::message::{Array, FieldType, Records, write_bytes};
 use crate::schema::FieldId;
-use crate::stream::Chunk;
-use crate::wire::{Context, Extent, VersionSet, Writer, split_count};
+use crate::stream::{Chunk, Walk};
+use crate::wire::{Context, Extent, VersionSet, Writer};
 use std::string::String;
 use std::vec::Vec;
 
@@ -79,12 +79,12 @@ impl<F: FieldType<'static>, T: CaptureField<F>> CaptureField<Array<'static, F>> 
     }
 
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, level: u8) -> bool {
-        take_elements(self, cursor, level)
+        take_element(self, None, cursor, level)
     }
 
-    fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
-        let (count, rest) = split_count(bytes, cx)?;
-        take_whole_elements(self, count, rest, cx)
+    #[inline(always)]
+    fn walk(&mut self, walk: &mut Walk<'_, '_>, cx: Context) -> Option<()> {
+        walk_all(self, walk, cx)
     }
 
     fn is_absent(&self, _: Array<'static, F>) -> bool {
@@ -96,20 +96,17 @@ impl<F: FieldType<'static>, T: CaptureField<F>> CaptureField<Array<'static, F>> 
     }
 }
 
-impl<F, T> Elements<F, T> for Vec<T> {
-    fn begin(&mut self) {
-        self.clear();
+impl<F: FieldType<'static>, T: CaptureField<F>> Elements<F, T> for Vec<T> {
+    fn bound(&self) -> usize {
+        usize::MAX
     }
 
-    fn add(&mut self, element: T) {
-        self.push(element);
+    fn shorten(&mut self, len: usize) {
+        self.truncate(len);
     }
 
-    fn remove_last(&mut self) {
-        self.pop();
-    }
-
-    fn is_full(&self) -> bool {
-        false
+    #[inline(always)]
+    fn add(&mut self) {
+        self.push(T::absent(F::DEFAULT));
     }
 }

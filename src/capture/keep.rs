@@ -3,10 +3,11 @@
 use super::{CaptureField, Cursor};
 use crate::define::support::body;
 use crate::error::ErrorKind;
-use crate::message::{FieldType, Keep, TagWriter, Writing};
+use crate::message::{FieldType, TagWriter, Writing};
 use crate::pinned::{Source, SourceOf, write_tag};
 use crate::schema::{FieldId, FieldSchema, StructSchema};
-use crate::wire::{At, Context, ForCapture, VersionSet, Writer};
+use crate::stream::Walk;
+use crate::wire::{At, Context, VersionSet, Writer};
 
 /// Returns `true` if `field` is a tagged field of the structure `T`.
 pub const fn is_tagged<T: FieldType<'static>>(field: FieldId) -> bool {
@@ -19,11 +20,22 @@ pub const fn unknown_tagged_fields<T: FieldType<'static>>() -> FieldId {
     body::<T>().field_id(FieldId::UNKNOWN)
 }
 
-tuned! {
-    /// Lets `kept` take its fields from the structure `S` at the start of `bytes`, and returns the bytes after it.
-    pub fn take_structure<'i, S: FieldType<'static>>(kept: &mut impl Keep, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
-        S::pass_fields::<ForCapture>(kept, bytes, cx)
+/// Returns `true` if writing only the `wanted` fields of the structure `T` would abort a transaction, although nobody has said so.
+///
+/// The other fields that `compose!` requires are not checked, since their defaults are right in some versions or lose no records.
+#[cfg_attr(
+    not(feature = "all-apis"),
+    expect(unused_variables, reason = "EndTxn needs that feature")
+)]
+pub const fn aborts<T: FieldType<'static>>(wanted: u32) -> bool {
+    #[cfg(feature = "all-apis")]
+    {
+        let committed = crate::api::end_txn::EndTxnRequest::committed.id();
+        if body::<T>().field_id(committed.index()).bits() == committed.bits() {
+            return wanted & super::walking::bit(committed.index()) == 0;
+        }
     }
+    false
 }
 
 /// Fails in strict mode if only `kept` of a value's `total` bytes or elements are left.
@@ -86,15 +98,15 @@ pub trait Keeping: Copy {
         kept.take(cursor, level)
     }
 
-    /// Calls [`CaptureField::take_whole`].
+    /// Calls [`CaptureField::walk`].
     #[inline(always)]
-    fn __take_whole<'i, C: CaptureField<Self>>(
+    fn __walk<C: CaptureField<Self>>(
         self,
         kept: &mut C,
-        bytes: &'i [u8],
+        walk: &mut Walk<'_, '_>,
         cx: Context,
-    ) -> Option<&'i [u8]> {
-        kept.take_whole(bytes, cx)
+    ) -> Option<()> {
+        kept.walk(walk, cx)
     }
 
     /// Calls [`CaptureField::is_absent`].

@@ -2,7 +2,7 @@
 
 use super::Cursor;
 use crate::error::ErrorKind;
-use crate::stream::{Chunk, Decoder};
+use crate::stream::{Chunk, Decoder, EventKind};
 use crate::wire::{Context, Extent, split_payload};
 
 /// A container for a string, bytes or records.
@@ -10,6 +10,12 @@ pub(super) trait Payload {
     /// Keeps a chunk. The first chunk of a value replaces what the container has. `before` has the last four bytes of the
     /// earlier chunks, since a chunk can begin inside a character.
     fn keep(&mut self, chunk: Chunk<'_>, before: [u8; 4]) -> Result<(), Refusal>;
+
+    /// Keeps a whole value. Returns `None` if [`keep`](Self::keep) refuses it.
+    #[inline(always)]
+    fn keep_whole(&mut self, bytes: &[u8]) -> Option<()> {
+        self.keep(Chunk { bytes, is_first: true, left: 0 }, [0; 4]).ok()
+    }
 }
 
 /// The reason why a container does not accept a chunk.
@@ -36,14 +42,18 @@ impl Refusal {
 
 /// Implements [`CaptureField::take`](super::CaptureField::take).
 pub(super) fn take(kept: &mut (impl Payload + ?Sized), cursor: &mut Cursor<'_, '_>) -> bool {
-    let Some(chunk) = cursor.chunk() else { return true };
-    match kept.keep(chunk, cursor.before_chunk()) {
-        Ok(()) => chunk.is_last(),
+    let (EventKind::Str(_, chunk) | EventKind::Bytes(_, chunk) | EventKind::Records(_, chunk)) =
+        cursor.kind
+    else {
+        return true;
+    };
+    match kept.keep(chunk, cursor.decoder.before_chunk()) {
+        Ok(()) => true,
         Err(refusal) => cursor.refuse(refusal),
     }
 }
 
-/// Implements [`CaptureField::take_whole`](super::CaptureField::take_whole).
+/// Implements [`CaptureField::walk`](super::CaptureField::walk).
 pub(super) fn take_whole<'i>(
     kept: &mut (impl Payload + ?Sized),
     extent: Extent,
@@ -51,7 +61,7 @@ pub(super) fn take_whole<'i>(
     cx: Context,
 ) -> Option<&'i [u8]> {
     let (bytes, rest) = split_payload(bytes, extent, cx.element())?;
-    kept.keep(Chunk { bytes, is_first: true, left: 0 }, [0; 4]).ok()?;
+    kept.keep_whole(bytes)?;
     Some(rest)
 }
 
@@ -64,9 +74,10 @@ macro_rules! take_payload {
         }
 
         #[inline(always)]
-        fn take_whole<'i>(&mut $this, bytes: &'i [u8], cx: $crate::wire::Context) -> Option<&'i [u8]> {
+        fn walk(&mut $this, walk: &mut $crate::stream::Walk<'_, '_>, cx: $crate::wire::Context) -> Option<()> {
             let kind = <$field as $crate::message::FieldType<'static>>::TYPE.kind;
-            $crate::capture::payload::take_whole($payload, $crate::wire::Extent::of(kind, false), bytes, cx)
+            walk.rest = $crate::capture::payload::take_whole($payload, $crate::wire::Extent::of(kind, false), walk.rest, cx)?;
+            Some(())
         }
     };
 }

@@ -67,7 +67,7 @@ impl<const N: usize, const BYTES: usize> CaptureField<TaggedFields<'static>>
     }
 
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
-        let Some(EventKind::UnknownTaggedField(tag, chunk)) = cursor.kind() else { return true };
+        let EventKind::UnknownTaggedField(tag, chunk) = cursor.kind else { return true };
         if chunk.is_first {
             if self.fields.push((tag, chunk.total())).is_err() {
                 return cursor.overflow(N, N as u32 + 1);
@@ -80,7 +80,7 @@ impl<const N: usize, const BYTES: usize> CaptureField<TaggedFields<'static>>
         if self.bytes.extend_from_slice(chunk.bytes).is_err() {
             return cursor.overflow(BYTES, chunk.total());
         }
-        chunk.is_last()
+        true
     }
 
     fn is_absent(&self, _: TaggedFields<'static>) -> bool {

@@ -113,7 +113,19 @@ impl<LenT: LenType> Payload for StringView<LenT> {
         if chunk.is_first {
             self.clear();
         }
+        // Captures often keep long strings, so this fast path is worth its flash. `before` has no meaning for a first chunk.
+        let starts_with_character = chunk.is_first || before.is_ascii();
+        let fits = chunk.total() as usize <= self.capacity() - self.len();
+        if starts_with_character && fits && push_all(self, chunk.bytes).is_some() {
+            return Ok(());
+        }
         self.append_chunk(chunk, before)
+    }
+
+    #[inline(always)]
+    fn keep_whole(&mut self, text: &[u8]) -> Option<()> {
+        self.clear();
+        push_all(self, text)
     }
 }
 
@@ -179,6 +191,14 @@ impl<const N: usize> Payload for TruncatedString<N> {
     fn keep(&mut self, chunk: Chunk<'_>, before: [u8; 4]) -> Appended {
         if chunk.is_first {
             self.__reset("");
+            // The first character that does not fit has to be valid too.
+            let (fitting, rest) = chunk.bytes.split_at_checked(N).unwrap_or((chunk.bytes, &[]));
+            if rest.first().is_none_or(u8::is_ascii)
+                && push_all(self.kept.as_mut_view(), fitting).is_some()
+            {
+                self.total = chunk.total();
+                return Ok(());
+            }
         }
         self.append_chunk(chunk, before)
     }

@@ -2,11 +2,12 @@
 
 use super::keep::Kept;
 use super::payload::{Payload, Refusal, take_payload};
+use super::walking::is_null_structure;
 use super::{CaptureField, Cursor};
 use crate::message::{FieldType, Records, Uuid, Writing, write_bytes};
 use crate::pinned::{Nullable, Source};
 use crate::schema::FieldId;
-use crate::stream::{Chunk, EventKind};
+use crate::stream::{Chunk, EventKind, Walk};
 use crate::wire::{Context, Extent, VersionSet, Writer, after_null};
 use heapless::{LenType, Vec, VecView};
 
@@ -19,17 +20,18 @@ macro_rules! plain { ($($variant:ident: $t:ty;)*) => { $(
 
         #[inline(always)]
         fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
-            if let Some(EventKind::$variant(_, value)) = cursor.kind() {
+            if let EventKind::$variant(_, value) = cursor.kind {
                 *self = value;
             }
             true
         }
 
         #[inline(always)]
-        fn take_whole<'i>(&mut self, bytes: &'i [u8], _: Context) -> Option<&'i [u8]> {
-            let (value, rest) = <$t>::split(bytes)?;
+        fn walk(&mut self, walk: &mut Walk<'_, '_>, _: Context) -> Option<()> {
+            let (value, rest) = <$t>::split(walk.rest)?;
             *self = value;
-            Some(rest)
+            walk.rest = rest;
+            Some(())
         }
 
         fn is_absent(&self, default: $t) -> bool {
@@ -104,7 +106,7 @@ impl<F: FieldType<'static>, T: CaptureField<F>> CaptureField<Option<F>> for Opti
     }
 
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, level: u8) -> bool {
-        if cursor.is_own(level) && matches!(cursor.kind(), Some(EventKind::Null(_))) {
+        if let Some(EventKind::Null(_)) = cursor.own(level) {
             *self = None;
             return true;
         }
@@ -112,19 +114,21 @@ impl<F: FieldType<'static>, T: CaptureField<F>> CaptureField<Option<F>> for Opti
     }
 
     #[inline(always)]
-    fn take_whole<'i>(&mut self, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]> {
+    fn walk(&mut self, walk: &mut Walk<'_, '_>, cx: Context) -> Option<()> {
         // A structure has a marker, and the other types have their null in their length.
-        let mut rest = bytes;
-        let after_null = if const { F::TYPE.of.is_none() || F::TYPE.array } {
-            after_null(bytes, Extent::of(F::TYPE.kind, F::TYPE.array), cx)
+        let after_null = if const { F::TYPE.of.is_some() && !F::TYPE.array } {
+            is_null_structure(walk, cx)?.then_some(walk.rest)
+        } else if F::TYPE.array && walk.resumes {
+            None
         } else {
-            (cx.is_nullable() && *rest.split_off_first()? >= 0x80).then_some(rest)
+            after_null(walk.rest, Extent::of(F::TYPE.kind, F::TYPE.array), cx)
         };
-        if after_null.is_some() {
+        if let Some(rest) = after_null {
             *self = None;
-            return after_null;
+            walk.rest = rest;
+            return Some(());
         }
-        self.get_or_insert_with(|| T::absent(F::DEFAULT)).take_whole(rest, cx.element())
+        self.get_or_insert_with(|| T::absent(F::DEFAULT)).walk(walk, cx.element())
     }
 
     fn is_absent(&self, default: Option<F>) -> bool {

@@ -11,6 +11,7 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Option<T> {
     const DEFAULT: Self = Some(T::DEFAULT);
     const SIZE: usize = 0;
     type Leaf = T::Leaf;
+    type Inner = T::Inner;
     type With<'b> = Option<T::With<'b>>;
 
     #[inline(always)]

@@ -13,141 +13,158 @@ use crate::linear_time;
 use crate::schema::StructSchema;
 use crate::wire::{Context, VersionSet, after_unknown_tags};
 
-/// Takes some fields of a structure that is being passed.
+/// Holds the bytes of a structure that is being passed, and moves past each field. A slice does only that.
 #[doc(hidden)]
-pub trait Keep {
-    /// The fields to take, with one bit for each field. The highest bit stands for the unknown tagged fields.
-    const WANTED: u64;
+pub trait Visit<'i> {
+    /// `true` if passing has to fail at unknown tagged fields, since only events can capture those.
+    const WANTS_UNKNOWN_TAGS: bool = false;
 
-    /// Takes the field at `index`, whose value begins `bytes`. Returns the bytes after the value.
-    fn keep<'i>(&mut self, index: u8, bytes: &'i [u8], cx: Context) -> Option<&'i [u8]>;
+    /// Returns the bytes from the next field on.
+    fn rest(&mut self) -> &mut &'i [u8];
+
+    /// Moves past the field at `INDEX`. Returns `None` if that is not possible.
+    fn field<'a, V: VersionSet, T: FieldType<'a>, const INDEX: u8>(
+        &mut self,
+        cx: Context,
+    ) -> Option<()>;
+
+    /// Returns `true` if adjacent numbers share one check of the length, and so fail together.
+    #[inline(always)]
+    fn checks_runs(&self) -> bool {
+        true
+    }
+
+    /// Returns the index of the field with which the bytes begin.
+    #[inline(always)]
+    fn first(&self) -> u32 {
+        0
+    }
+
+    /// Notes that the field at `index` has failed. For the tagged fields, `index` is that after the last field, and `tags` has
+    /// the bytes from their number on, if that has been passed.
+    #[inline(always)]
+    fn stop(&mut self, _index: u8, _tags: Option<&'i [u8]>) {}
 }
 
-impl Keep for () {
-    const WANTED: u64 = 0;
+impl<'i> Visit<'i> for &'i [u8] {
+    #[inline(always)]
+    fn rest(&mut self) -> &mut &'i [u8] {
+        self
+    }
 
     #[inline(always)]
-    fn keep<'i>(&mut self, _: u8, _: &'i [u8], _: Context) -> Option<&'i [u8]> {
-        None
+    fn field<'a, V: VersionSet, T: FieldType<'a>, const INDEX: u8>(
+        &mut self,
+        cx: Context,
+    ) -> Option<()> {
+        *self = T::pass::<V>(self, cx)?;
+        Some(())
     }
 }
 
-/// The bit of the unknown tagged fields in [`Keep::WANTED`].
-const UNKNOWN_TAGS: u8 = 63;
-
-/// Passes the fields of a structure, one after another.
+/// Passes the fields of a structure, one after another. Each method returns `false` if it fails.
 #[doc(hidden)]
 pub struct Passing<'i> {
-    /// The bytes after the last field, or after its run. `None` after a failure.
-    rest: Option<&'i [u8]>,
-    /// The unread part of the current run: neighbouring fields of fixed size, which share one check of the length.
-    run: &'i [u8],
     of: &'static StructSchema,
     cx: Context,
+    /// The index of the current field.
     index: u8,
     /// The number of tagged fields that have not been passed.
     tags: u8,
+    /// The bytes from the number of tagged fields on, once that has been passed and is not 0.
+    section: Option<&'i [u8]>,
 }
 
 impl<'i> Passing<'i> {
     /// Begins to pass the structure `S`.
     #[inline(always)]
-    pub fn begin<'a, V: VersionSet, S: FieldType<'a>>(bytes: &'i [u8], cx: Context) -> Self {
-        let (of, cx) = (fields::schema::<S>(), V::narrow(cx));
-        Self { rest: Some(bytes), run: &[], of, cx, index: 0, tags: 0 }
+    pub fn begin<'a, V: VersionSet, S: FieldType<'a>>(cx: Context) -> Self {
+        Self { of: fields::schema::<S>(), cx: V::narrow(cx), index: 0, tags: 0, section: None }
     }
 
-    /// Passes the next field, or lets `keeper` take it.
+    /// Passes the field at `INDEX`, unless it is tagged. Call this for each field in order.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub fn next<'a, V: VersionSet, T: FieldType<'a>>(&mut self, keeper: &mut impl Keep) {
-        self.rest = self.after::<V, T, _>(keeper);
-        self.index += 1;
-    }
-
-    #[inline(always)]
-    fn after<'a, V: VersionSet, T: FieldType<'a>, K: Keep>(
+    pub fn next<'a, V: VersionSet, T: FieldType<'a>, const INDEX: u8>(
         &mut self,
-        keeper: &mut K,
-    ) -> Option<&'i [u8]> {
+        visitor: &mut impl Visit<'i>,
+    ) -> bool {
         linear_time::add_steps(1);
-        let (mut rest, index) = (self.rest?, self.index);
-        let Next { row, is_there, cx, .. } = Next::new::<V>(self.of, self.cx, index)?;
-        let is_wanted = is_wanted::<K>(index);
-        if !is_there {
-            return Some(rest);
+        let Some(Next { row, is_there, cx, .. }) = Next::new::<V>(self.of, self.cx, INDEX) else {
+            return false;
+        };
+        self.index = INDEX;
+        if u32::from(INDEX) < visitor.first() || !is_there {
+            return true;
         }
-        if T::SIZE == 0 {
-            return if is_wanted { keeper.keep(index, rest, cx) } else { T::pass::<V>(rest, cx) };
-        }
-        if row.run() != 0 {
-            (self.run, rest) = rest.split_at_checked(row.run())?;
-        }
-        self.run =
-            if is_wanted { keeper.keep(index, self.run, cx)? } else { self.run.get(T::SIZE..)? };
-        Some(rest)
+        // After the check for a whole run, the compiler removes those of its fields.
+        (!visitor.checks_runs() || visitor.rest().len() >= row.run())
+            && visitor.field::<V, T, INDEX>(cx).is_some()
     }
 
     /// Passes the number of tagged fields, if this version has them. Call this after the last field.
     ///
     /// The small variant fails unless it is 0, since array elements rarely have tagged fields.
     #[inline(always)]
-    pub fn begin_tags(&mut self) {
-        if self.cx.is_flexible() {
-            self.rest = match self.rest {
-                Some([0, rest @ ..]) => Some(rest),
-                Some([count @ 1..=0x7f, rest @ ..]) => shortcut!({
-                    self.tags = *count;
-                    Some(rest)
-                }),
-                _ => None,
-            };
+    pub fn begin_tags(&mut self, visitor: &mut impl Visit<'i>) -> bool {
+        self.index = self.of.fields.len() as u8;
+        let bytes = visitor.rest();
+        match *bytes {
+            _ if !self.cx.is_flexible() => {}
+            [0, rest @ ..] => *bytes = rest,
+            [count @ 1..=0x7f, rest @ ..] if shortcut!(Some(())).is_some() => {
+                self.tags = *count;
+                self.section = Some(bytes);
+                *bytes = rest;
+            }
+            _ => return false,
         }
+        true
     }
 
-    /// Passes the tagged field at `index` if it comes next, or lets `keeper` take it. Calls in the order of the tags pass all
-    /// known fields that are in the order in which Kafka writes them.
+    /// Passes the tagged field at `INDEX` if it comes next. Calls in the order of the tags pass all known fields
+    /// that are in the order in which Kafka writes them.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub fn tagged<'a, V: VersionSet, T: FieldType<'a>, K: Keep>(
+    pub fn tagged<'a, V: VersionSet, T: FieldType<'a>, const INDEX: u8>(
         &mut self,
-        index: u8,
-        keeper: &mut K,
-    ) {
+        visitor: &mut impl Visit<'i>,
+    ) -> bool {
         // Lenient mode ignores the size of a known field.
         if self.tags != 0
-            && let Some(Next { row, cx, .. }) = Next::new::<V>(self.of, self.cx, index)
+            && let Some(Next { row, cx, .. }) = Next::new::<V>(self.of, self.cx, INDEX)
             && let Some(tag) = row.tag()
             && V::is_in(self.cx, row.versions())
-            && let Some(
-                [found, _size @ 0..=0x7f, rest @ ..]
-                | [found, 0x80..=0xff, _size @ 0..=0x7f, rest @ ..],
-            ) = self.rest
+            && let [found, _size @ 0..=0x7f, rest @ ..]
+            | [found, 0x80..=0xff, _size @ 0..=0x7f, rest @ ..] = *visitor.rest()
             && *found == tag
         {
             self.tags -= 1;
-            self.rest = if is_wanted::<K>(index) {
-                keeper.keep(index, rest, cx)
-            } else {
-                T::pass::<V>(rest, cx)
-            };
+            *visitor.rest() = rest;
+            return visitor.field::<V, T, INDEX>(cx).is_some();
         }
+        true
     }
 
-    /// Passes the remaining tagged fields of the structure `S`, which have to be unknown. Returns the bytes after them.
+    /// Ends the structure `S`. If all fields so far are passed, its remaining tagged fields have to be unknown.
     #[inline(always)]
-    pub fn end<'a, S: FieldType<'a>, K: Keep>(self, _: &K) -> Option<&'i [u8]> {
-        match self.tags {
-            0 => self.rest,
-            // Only events can capture these.
-            _ if K::WANTED >> UNKNOWN_TAGS != 0 => None,
-            count => after_unknown_tags(self.rest?, count, const { S::TYPE.structure().tags() }),
+    pub fn end<'a, S: FieldType<'a>, K: Visit<'i>>(
+        self,
+        are_passed: bool,
+        visitor: &mut K,
+    ) -> Option<()> {
+        let known = const { S::TYPE.structure().tags() };
+        if are_passed && self.tags == 0 {
+            return Some(());
         }
+        if are_passed
+            && !K::WANTS_UNKNOWN_TAGS
+            && let Some(rest) = after_unknown_tags(visitor.rest(), self.tags, known)
+        {
+            *visitor.rest() = rest;
+            return Some(());
+        }
+        visitor.stop(self.index, self.section);
+        None
     }
-}
-
-/// Returns `true` if `K` takes the field at `index`.
-#[inline(always)]
-const fn is_wanted<K: Keep>(index: u8) -> bool {
-    index < UNKNOWN_TAGS && K::WANTED >> index & 1 != 0
 }
 
 tuned! {

@@ -6,6 +6,7 @@ mod generated;
 mod max_len;
 mod messages;
 mod response;
+mod splits;
 
 use kafka_codec::capture::Capture;
 use kafka_codec::{Error, Message, Mode};

@@ -101,6 +101,8 @@ pub(super) enum Step {
     TagSize,
     /// The end of the current tagged field. It has no bytes, but the size is checked here.
     TagEnd,
+    /// The rest of a value that a capture drops. It has no events.
+    Unwanted,
     /// The beginning of the message.
     Root,
     /// Nothing, or bytes after the end of the message.

@@ -4,7 +4,6 @@
 
 use super::{Decoder, NO_SKIP, Step};
 use crate::api::MESSAGES;
-use crate::schema::FieldId;
 use crate::stream::EventKind;
 use crate::wire::Mode;
 use fastrand::Rng;
@@ -28,10 +27,9 @@ fn skipping_agrees_with_reading_each_event() {
             let (mut input, mut plain_input) = (chunk, chunk);
             loop {
                 let skip = tested.skip;
-                let kind = match rng.u8(..3) {
+                let kind = match rng.u8(..2) {
                     0 => tested.next(&mut input).ok().flatten().map(|event| event.kind),
-                    1 => tested.next_kind(&mut input),
-                    _ => tested.next_for_capture(&mut input),
+                    _ => tested.next_kind(&mut input),
                 };
                 let expected = step_past_skipped(&mut plain, &mut plain_input, skip);
                 assert_eq!(kind.map(comparable), expected.map(comparable));
@@ -48,29 +46,6 @@ fn skipping_agrees_with_reading_each_event() {
                 }
             }
         }
-        assert_eq!(tested.finish(), plain.finish());
-    });
-}
-
-#[test]
-fn pass_leaves_out_no_wanted_field() {
-    for_each_body(|new, body, rng| {
-        let (mut tested, mut plain, wanted) = (new.clone(), new.clone(), rng.u64(..));
-        let (mut input, mut plain_input) = (body, body);
-        while let Some(kind) =
-            tested.next_wanted(wanted, &mut input).or_else(|| tested.next_for_capture(&mut input))
-        {
-            // The fields that were passed lie in the structure of the event, or in the one that it ends.
-            let is_end = matches!(kind, EventKind::StructEnd(of) if of.id() != FieldId::NONE);
-            let level = tested.level + u8::from(is_end);
-            let event = comparable(kind);
-            while comparable(plain.any_event(&mut plain_input).unwrap()) != event
-                || (plain.level, plain.span()) != (tested.level, tested.span())
-            {
-                assert_eq!(wanted >> plain.field_at(level).unwrap().index() & 1, 0);
-            }
-        }
-        while plain.any_event(&mut plain_input).is_some() {}
         assert_eq!(tested.finish(), plain.finish());
     });
 }

@@ -34,7 +34,7 @@ impl Decoder {
         // An error moves `left` back before the tag. The input stays after it.
         let beyond_input = self.left.wrapping_sub(input.len() as u32);
         loop {
-            let kind = self.general(input, |_, _| None);
+            let kind = self.general(input);
             let Scratch::Failed(ErrorKind::TagVersion { tag }) = self.scratch else { return kind };
             self.left = beyond_input.wrapping_add(input.len() as u32);
             self.scratch = Scratch::EMPTY;
