@@ -31,13 +31,10 @@ pub struct Walk<'d, 'i> {
 
 /// The value at which a walk has stopped.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Stop {
+enum Stop {
     Unwanted,
     Other,
 }
-
-/// The number of bytes that a walk has left of its chunk, and the value at which it has stopped, unless the message is complete.
-pub(crate) type Walked = (usize, Option<Stop>);
 
 impl<'d, 'i> Walk<'d, 'i> {
     /// Returns a walk through a whole message.
@@ -52,23 +49,6 @@ impl<'d, 'i> Walk<'d, 'i> {
             stop: None,
             decoder: None,
         }
-    }
-
-    /// Returns a walk from the position of `decoder` on, through a `chunk` that ends within the message.
-    #[inline(always)]
-    pub(crate) fn new(
-        decoder: &'d mut Decoder,
-        chunk: &'i [u8],
-        throttle_time_ms: &'d mut i32,
-    ) -> Self {
-        let (resumes, beyond) = (decoder.step != Step::Root, decoder.left - chunk.len() as u32);
-        Self { resumes, beyond, decoder: Some(decoder), ..Self::whole(chunk, throttle_time_ms) }
-    }
-
-    /// Returns what [`Decoder::walk`] needs to know of this walk.
-    #[inline(always)]
-    pub(crate) const fn end(self) -> Walked {
-        (self.rest.len(), self.stop)
     }
 
     /// Returns `true` for a walk through a [whole](Self::whole) message.
@@ -153,31 +133,48 @@ impl Decoder {
     pub(crate) fn walk(
         &mut self,
         input: &mut &[u8],
-        pass: impl FnOnce(&mut Self, &[u8]) -> Walked,
+        throttle_time_ms: &mut i32,
+        pass: impl FnOnce(&mut Walk<'_, '_>, Context) -> Option<()>,
     ) -> bool {
-        if self.step == Step::Unwanted && self.drop_bytes(input).is_none() {
-            return false;
+        let Some(chunk) = self.begin_walk(input) else { return self.step != Step::Unwanted };
+        let (cx, resumes, beyond) =
+            (self.cx(), self.step != Step::Root, self.left - chunk.len() as u32);
+        let mut walk =
+            Walk { resumes, beyond, decoder: Some(self), ..Walk::whole(chunk, throttle_time_ms) };
+        pass(&mut walk, cx);
+        let Walk { rest, stop, .. } = walk;
+        self.left -= (chunk.len() - rest.len()) as u32;
+        *input = input.get(chunk.len() - rest.len()..).unwrap_or(&[]);
+        self.end_walk(input, stop)
+    }
+
+    tuned! {
+        /// Drops the bytes of an unwanted value. Returns the message's bytes in `input`, if a walk can read them.
+        fn begin_walk<'i>(&mut self, input: &mut &'i [u8]) -> Option<&'i [u8]> {
+            if self.step == Step::Unwanted {
+                self.drop_bytes(input)?;
+            }
+            let chunk = input.get(..self.left as usize).unwrap_or(input);
+            let is_between = matches!(self.step, Step::Root | Step::Field | Step::Element | Step::Number);
+            // Only events know the rules of strict mode and of tagged fields.
+            (!chunk.is_empty() && is_between && self.is_lenient() && !self.is_in_tags()).then_some(chunk)
         }
-        let bytes = input.get(..self.left as usize).unwrap_or(input);
-        let is_between =
-            matches!(self.step, Step::Root | Step::Field | Step::Element | Step::Number);
-        // Only events know the rules of strict mode and of tagged fields.
-        if bytes.is_empty() || !is_between || !self.is_lenient() || self.is_in_tags() {
-            return true;
+    }
+
+    tuned! {
+        /// Ends a walk, which has reached the end of the message unless it has a `stop`. Returns `true` if an event may follow.
+        fn end_walk(&mut self, input: &mut &[u8], stop: Option<Stop>) -> bool {
+            let Some(stop) = stop else {
+                self.level = 0;
+                self.step = Step::Done;
+                return self.left != 0;
+            };
+            if stop == Stop::Unwanted {
+                self.drop_field(input);
+            }
+            // If the message has ended, an event has to report what is missing.
+            !input.is_empty() || self.left == 0
         }
-        let beyond = self.left - bytes.len() as u32;
-        let (mut unread, stop) = pass(self, bytes);
-        if stop.is_none() {
-            self.level = 0;
-            self.step = Step::Done;
-        } else if stop == Some(Stop::Unwanted)
-            && self.drop_field(bytes.get(bytes.len() - unread..).unwrap_or(&[]), beyond).is_some()
-        {
-            unread = 0;
-        }
-        self.left = beyond + unread as u32;
-        *input = input.get(bytes.len() - unread..).unwrap_or(&[]);
-        unread != 0 || beyond == 0 && stop.is_some()
     }
 
     /// Moves to the place before the field of `at`, or before its next element.
@@ -194,22 +191,25 @@ impl Decoder {
         }
     }
 
-    /// Drops the next field, which begins `bytes`, if its size is plain to see and it ends in the `beyond` bytes after them.
+    /// Drops the next field, which begins `input`, if its size is plain to see and it ends in a later chunk of the message.
     #[inline(always)]
-    fn drop_field(&mut self, bytes: &[u8], beyond: u32) -> Option<()> {
+    fn drop_field(&mut self, input: &mut &[u8]) -> Option<()> {
+        let beyond = self.left.checked_sub(input.len().try_into().ok()?)?;
         let index = self.at.index.wrapping_add(1);
         let row = self.at.of.row(index)?;
         let missing = match usize::from(row.fixed_size()) {
             0 => {
                 let (count, rest) =
-                    split_size(bytes, Extent::of(row.kind(), row.is_array()), self.cx().of(row))?;
+                    split_size(input, Extent::of(row.kind(), row.is_array()), self.cx().of(row))?;
                 (count * usize::from(row.unit())).checked_sub(rest.len())?
             }
-            size => size.checked_sub(bytes.len())?,
+            size => size.checked_sub(input.len())?,
         };
         self.payload = Some(missing as u32).filter(|missing| (1..=beyond).contains(missing))?;
         self.at.index = index;
         self.step = Step::Unwanted;
+        self.left = beyond;
+        *input = &[];
         Some(())
     }
 
