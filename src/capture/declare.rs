@@ -194,11 +194,11 @@ macro_rules! capture {
 
             #[allow(unused_variables, reason = "not every declaration has fields")]
             impl<__V: __support::VersionSet> __support::Overrides<__V> for &$name {
-                #[inline(always)]
-                fn write<const __AT: u8>(&mut self, fields: &mut __support::Writing<'_, '_>) -> bool {
+                #[cfg_attr(not(debug_assertions), inline(always))]
+                fn write(&mut self, index: u8, fields: &mut __support::Writing<'_, '_>) -> bool {
                     let __Of { $( $field, )* .. } = __DEFAULT;
                     $(
-                        if const { __AT == $crate::__captured!(__Of, $field).index() } {
+                        if index == const { $crate::__captured!(__Of, $field).index() } {
                             $field.__put_next::<$ty, __V>(&self.$field, fields);
                             return true;
                         }

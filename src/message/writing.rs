@@ -45,16 +45,17 @@ impl<'w, 'b> Writing<'w, 'b> {
         Some(next)
     }
 
-    /// Writes the next field, which is at `INDEX` and has this value unless `overrides` replaces it. A tagged field is only
-    /// counted here, and is written after all others.
-    // With the index as an argument, the compiler would inline and optimize all overrides at each field.
+    /// Writes the next field, which has this value unless `overrides` replaces it. A tagged field is only counted
+    /// here, and is written after all others.
+    // `index` equals `self.index`. As a literal, it keeps even debug builds from inlining all overrides at each field.
     #[inline(always)]
-    pub fn next<'a, V: VersionSet, T: FieldType<'a>, const INDEX: u8>(
+    pub fn next<'a, V: VersionSet, T: FieldType<'a>>(
         &mut self,
+        index: u8,
         value: &T,
         overrides: &mut impl Overrides<V>,
     ) {
-        if !overrides.write::<INDEX>(self) {
+        if !overrides.write(index, self) {
             self.field::<V, T>(value);
         }
     }
@@ -154,8 +155,8 @@ impl<'w, 'b> Writing<'w, 'b> {
 /// Replacements for some fields of a structure.
 #[doc(hidden)]
 pub trait Overrides<V> {
-    /// Writes the next field, which is at `AT`, and returns `true` if there is a replacement for it.
-    fn write<const AT: u8>(&mut self, fields: &mut Writing<'_, '_>) -> bool;
+    /// Writes the next field, which is at `index`, and returns `true` if there is a replacement for it.
+    fn write(&mut self, index: u8, fields: &mut Writing<'_, '_>) -> bool;
 
     /// Writes the replacement for a tagged field, if there is one.
     #[inline(always)]
@@ -171,7 +172,7 @@ pub trait Overrides<V> {
 
 impl<V> Overrides<V> for () {
     #[inline(always)]
-    fn write<const AT: u8>(&mut self, _: &mut Writing<'_, '_>) -> bool {
+    fn write(&mut self, _: u8, _: &mut Writing<'_, '_>) -> bool {
         false
     }
 }
