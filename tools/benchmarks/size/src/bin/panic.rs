@@ -250,6 +250,8 @@ pub extern "C" fn start() {
     let _ = black_box(with_buffer(session));
     let _ = black_box(records());
     let _ = black_box(with_buffer(records_in_pieces));
+    // The report has to detect this unaligned copy, or its check of the image `events` would prove nothing.
+    black_box(size::input().first_chunk::<100>().copied());
     #[cfg(feature = "panics")]
     black_box(size::input()[black_box(100)]);
 }
