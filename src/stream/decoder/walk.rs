@@ -12,7 +12,7 @@ use core::ops::Range;
 
 /// The unread part of a chunk, and the decoder that keeps the position between chunks.
 ///
-/// The [depth](Context::depth) of a context says which of the nested structures a call is about.
+/// The `depth` of a context says which of the nested structures a call is about.
 pub struct Walk<'d, 'i> {
     /// After a failure, these bytes begin with the value that has failed.
     pub(crate) rest: &'i [u8],
