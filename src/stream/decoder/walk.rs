@@ -1,7 +1,7 @@
 //! Lets the generated code of a capture move a [`Decoder`] through a chunk, without events.
 //!
 //! That code calls itself down to the position of the decoder, and goes on from there. At a value that is cut, unusual or faulty,
-//! its calls return, and each tells the decoder its place. So no byte is passed twice, however large an element is. Events then
+//! its calls return, and each tells the decoder its place. So an element is not passed again, however large it is. Events then
 //! read the one value, so only they report errors.
 
 use super::{Decoder, ENDED, IN_ARRAY, Level, Step};
