@@ -197,7 +197,7 @@ impl<C: Compress + ?Sized> Compress for &mut C {
 }
 
 /// Uses the format that each codec has in batches of magic 2 and in messages of magic 1. In magic 0, LZ4 has
-/// another format. Working memory is on the stack.
+/// another format. Only the working memory of the chosen codec is on the stack.
 impl Decompress for Compression {
     fn decompress(&mut self, input: &[u8], output: &mut [u8]) -> Result<usize> {
         decompress(*self, false, input, output)
@@ -205,7 +205,7 @@ impl Decompress for Compression {
 }
 
 /// Uses the format that each codec has in batches of magic 2 and in messages of magic 1. In magic 0, LZ4 has
-/// another format. Working memory is on the stack.
+/// another format. Only the working memory of the chosen codec is on the stack.
 impl Compress for Compression {
     fn compression(&self) -> Compression {
         *self
@@ -215,13 +215,13 @@ impl Compress for Compression {
         match self {
             Self::None => put(input, output),
             #[cfg(feature = "gzip")]
-            Self::Gzip => GzipEncoder::small().compress(input, output),
+            Self::Gzip => apart(|| GzipEncoder::small().compress(input, output)),
             #[cfg(feature = "snappy")]
-            Self::Snappy => Snappy::default().compress(input, output),
+            Self::Snappy => apart(|| Snappy::default().compress(input, output)),
             #[cfg(feature = "lz4")]
-            Self::Lz4 => Lz4::default().compress(input, output),
+            Self::Lz4 => apart(|| Lz4::default().compress(input, output)),
             #[cfg(feature = "zstd")]
-            Self::Zstd => ZstdEncoder::small().compress(input, output),
+            Self::Zstd => apart(|| ZstdEncoder::small().compress(input, output)),
             _ => Err(Error::new(ErrorKind::Batch(BatchFault::Codec), 0)),
         }
     }
@@ -238,7 +238,7 @@ fn decompress(
     match compression {
         Compression::None => put(input, output),
         #[cfg(feature = "gzip")]
-        Compression::Gzip => GzipDecoder::new().decompress(input, output),
+        Compression::Gzip => apart(|| GzipDecoder::new().decompress(input, output)),
         #[cfg(feature = "snappy")]
         Compression::Snappy => Snappy::default().decompress(input, output),
         #[cfg(feature = "lz4")]
@@ -247,9 +247,17 @@ fn decompress(
             codec.decompress(input, output)
         }
         #[cfg(feature = "zstd")]
-        Compression::Zstd => ZstdDecoder::new().decompress(input, output),
+        Compression::Zstd => apart(|| ZstdDecoder::new().decompress(input, output)),
         _ => Err(Error::new(ErrorKind::Batch(BatchFault::Codec), 0)),
     }
+}
+
+/// Runs `codec` in a stack frame of its own. A function's frame has room for all of its branches, so without this, each codec would
+/// take the stack of the largest.
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
+#[inline(never)]
+fn apart(codec: impl FnOnce() -> Result<usize>) -> Result<usize> {
+    codec()
 }
 
 /// Copies `input` to the start of `output`, and returns its size.

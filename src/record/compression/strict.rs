@@ -14,11 +14,15 @@ impl Decompress for Strict {
     fn decompress(&mut self, input: &[u8], output: &mut [u8]) -> Result<usize> {
         match self.0 {
             #[cfg(feature = "gzip")]
-            Compression::Gzip => super::GzipDecoder::new().decompress_strictly(input, output),
+            Compression::Gzip => {
+                super::apart(|| super::GzipDecoder::new().decompress_strictly(input, output))
+            }
             #[cfg(feature = "lz4")]
             Compression::Lz4 => super::Lz4::decompress_strictly(input, output),
             #[cfg(feature = "zstd")]
-            Compression::Zstd => super::ZstdDecoder::new().decompress_strictly(input, output),
+            Compression::Zstd => {
+                super::apart(|| super::ZstdDecoder::new().decompress_strictly(input, output))
+            }
             mut other => other.decompress(input, output),
         }
     }
