@@ -2,18 +2,14 @@
 //!
 //! Snappy and Zstandard can refer to any earlier byte of a batch, so a window has to hold all of its content anyway.
 
+use super::Decompress;
 use super::window::Window;
-use crate::error::Result;
 use crate::wire::copy_exact;
 use core::mem;
-
-/// The function that decompresses a whole batch.
-pub(super) type Whole = fn(&[u8], &mut [u8]) -> Result<usize>;
 
 /// The state between two chunks.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Gathered {
-    decompress: Whole,
     /// The number of compressed bytes, and of those that have not arrived.
     size: usize,
     missing: usize,
@@ -22,12 +18,17 @@ pub(super) struct Gathered {
 }
 
 impl Gathered {
-    pub(super) const fn new(size: usize, decompress: Whole) -> Self {
-        Self { decompress, size, missing: size, need: None }
+    pub(super) const fn new(size: usize) -> Self {
+        Self { size, missing: size, need: None }
     }
 
     /// Takes all of `input`. Returns `None` if it is malformed, or the window is too small.
-    pub(super) fn read(&mut self, input: &mut &[u8], window: &mut Window<'_>) -> Option<()> {
+    pub(super) fn read(
+        &mut self,
+        input: &mut &[u8],
+        window: &mut Window<'_>,
+        codec: &mut impl Decompress,
+    ) -> Option<()> {
         if input.is_empty() {
             return Some(());
         }
@@ -39,7 +40,7 @@ impl Gathered {
             if !self.is_complete() {
                 return Some(0);
             }
-            let len = (self.decompress)(packed, content);
+            let len = codec.decompress(packed, content);
             let need = len.err().and_then(|error| error.needed());
             self.need =
                 need.map(|need| need.saturating_add(self.size).try_into().unwrap_or(u32::MAX));

@@ -1,7 +1,7 @@
 //! Decompresses batches that arrive in chunks.
 
 #[cfg(any(feature = "snappy", feature = "zstd"))]
-use super::gathered::{Gathered, Whole};
+use super::gathered::Gathered;
 use super::window::Window;
 use crate::error::{BatchFault, ErrorKind};
 use crate::record::decoder::whole::WholeRecord;
@@ -59,41 +59,40 @@ use core::fmt;
 /// If the window is too small, reading fails with [`ErrorKind::BufferTooSmall`] and a size that is enough. If it cannot even hold
 /// the compressed bytes of Snappy or Zstandard, the error is [`ErrorKind::CompressedBatch`].
 ///
-/// In addition to the window, this type takes 4 KB, or half a kilobyte without the feature `gzip`. Zstandard takes 9.5 KB of stack.
+/// The codecs keep their tables in this type, and share the memory for them. So it takes 7.5 KB with the feature `zstd`, or else 4 KB
+/// with `gzip`, or else half a kilobyte. If the stack is small, as in a kernel, put it in a `static` or a `Box`. Reading then takes
+/// a few KB of stack, whichever codec a producer has chosen.
 pub struct Unpacker<'w> {
     window: Window<'w>,
     codec: Codec,
-    #[cfg(feature = "gzip")]
-    gzip: super::gzip::Pieces,
-    #[cfg(feature = "lz4")]
-    lz4: super::lz4::Pieces,
     /// The fault after the content that is in the window.
     fault: Option<ErrorKind>,
     records: RecordDecoder,
 }
 
-#[derive(Clone, Copy, Debug)]
+/// The working memory of the current batch's codec.
+#[allow(clippy::large_enum_variant, reason = "there is no heap for the larger ones")]
 enum Codec {
     /// No batch has begun.
     None,
     #[cfg(feature = "gzip")]
-    Gzip,
+    Gzip(super::gzip::Pieces),
     #[cfg(feature = "lz4")]
-    Lz4,
-    #[cfg(any(feature = "snappy", feature = "zstd"))]
-    Gathered(Gathered),
+    Lz4(super::lz4::Pieces),
+    #[cfg(feature = "snappy")]
+    Snappy(Gathered),
+    #[cfg(feature = "zstd")]
+    Zstd(Gathered, super::ZstdDecoder),
 }
 
 impl<'w> Unpacker<'w> {
     /// Returns an unpacker that uses all of `window`.
+    // Inlined, so that an unpacker for a `static` or a `Box` is built there, and not first on the stack.
+    #[inline]
     pub fn new(window: &'w mut [u8]) -> Self {
         Self {
             window: Window::new(window),
             codec: Codec::None,
-            #[cfg(feature = "gzip")]
-            gzip: super::gzip::Pieces::new(),
-            #[cfg(feature = "lz4")]
-            lz4: super::lz4::Pieces::new(),
             fault: None,
             records: RecordDecoder::new(),
         }
@@ -101,54 +100,60 @@ impl<'w> Unpacker<'w> {
 
     /// Decompresses a part of `input`. Returns `None` if it is malformed, or the window is too small.
     fn fill(&mut self, input: &mut &[u8]) -> Option<()> {
+        let window = &mut self.window;
         match &mut self.codec {
             Codec::None => None,
             #[cfg(feature = "gzip")]
-            Codec::Gzip => self.gzip.read(input, &mut self.window),
+            Codec::Gzip(gzip) => gzip.read(input, window),
             #[cfg(feature = "lz4")]
-            Codec::Lz4 => self.lz4.read(input, &mut self.window, self.records.has_records()),
-            #[cfg(any(feature = "snappy", feature = "zstd"))]
-            Codec::Gathered(codec) => codec.read(input, &mut self.window),
+            Codec::Lz4(lz4) => lz4.read(input, window, self.records.has_records()),
+            #[cfg(feature = "snappy")]
+            Codec::Snappy(gathered) => gathered.read(input, window, &mut super::Snappy::default()),
+            #[cfg(feature = "zstd")]
+            Codec::Zstd(gathered, decoder) => gathered.read(input, window, decoder),
         }
     }
 
     /// Returns `true` if the compressed bytes can end here.
     fn is_complete(&self) -> bool {
-        match self.codec {
+        match &self.codec {
             Codec::None => false,
             #[cfg(feature = "gzip")]
-            Codec::Gzip => self.gzip.is_complete(),
+            Codec::Gzip(gzip) => gzip.is_complete(),
             #[cfg(feature = "lz4")]
-            Codec::Lz4 => self.lz4.is_complete(),
-            #[cfg(any(feature = "snappy", feature = "zstd"))]
-            Codec::Gathered(codec) => codec.is_complete(),
+            Codec::Lz4(lz4) => lz4.is_complete(),
+            #[cfg(feature = "snappy")]
+            Codec::Snappy(gathered) => gathered.is_complete(),
+            #[cfg(feature = "zstd")]
+            Codec::Zstd(gathered, _) => gathered.is_complete(),
         }
     }
 
-    /// Begins a batch that is decompressed at once.
+    /// Begins to gather the compressed bytes of a batch.
     #[cfg(any(feature = "snappy", feature = "zstd"))]
-    fn gather(&mut self, header: &BatchHeader, decompress: Whole) -> Result<(), ErrorKind> {
+    fn gather(&self, header: &BatchHeader) -> Result<Gathered, ErrorKind> {
         let size = (header.batch_length as usize).saturating_sub(crate::record::batch::MIN_LENGTH);
         if size > self.window.size() {
             // The size of the content, and so that of a window that is enough, is unknown.
             return Err(compressed(header));
         }
-        self.codec = Codec::Gathered(Gathered::new(size, decompress));
-        Ok(())
+        Ok(Gathered::new(size))
     }
 
     /// Returns the error for the window, if that is too small for the batch.
     fn too_small(&self) -> Option<ErrorKind> {
         #[cfg(any(feature = "gzip", feature = "lz4"))]
         let is_small_ring = self.window.is_too_small() || self.window.size() < MIN_WINDOW;
-        let need = match self.codec {
+        let need = match &self.codec {
             Codec::None => None,
             #[cfg(feature = "gzip")]
-            Codec::Gzip => is_small_ring.then_some(super::gzip::Pieces::WINDOW),
+            Codec::Gzip(_) => is_small_ring.then_some(super::gzip::Pieces::WINDOW),
             #[cfg(feature = "lz4")]
-            Codec::Lz4 => is_small_ring.then_some(super::lz4::Pieces::WINDOW),
-            #[cfg(any(feature = "snappy", feature = "zstd"))]
-            Codec::Gathered(codec) => codec.need,
+            Codec::Lz4(_) => is_small_ring.then_some(super::lz4::Pieces::WINDOW),
+            #[cfg(feature = "snappy")]
+            Codec::Snappy(gathered) => gathered.need,
+            #[cfg(feature = "zstd")]
+            Codec::Zstd(gathered, _) => gathered.need,
         };
         need.map(|need| ErrorKind::BufferTooSmall { need })
     }
@@ -162,20 +167,19 @@ impl Unpack for Unpacker<'_> {
     fn start(&mut self, header: &BatchHeader) -> Result<(), ErrorKind> {
         match header.attributes.compression() {
             #[cfg(feature = "gzip")]
-            Compression::Gzip => {
-                self.codec = Codec::Gzip;
-                self.gzip.start();
-            }
+            Compression::Gzip => match &mut self.codec {
+                // Small batches use the fixed codes, whose tables then need not be built again.
+                Codec::Gzip(gzip) => gzip.start(),
+                codec => *codec = Codec::Gzip(super::gzip::Pieces::new()),
+            },
             #[cfg(feature = "lz4")]
-            Compression::Lz4 => (self.codec, self.lz4) = (Codec::Lz4, super::lz4::Pieces::new()),
+            Compression::Lz4 => self.codec = Codec::Lz4(super::lz4::Pieces::new()),
             #[cfg(feature = "snappy")]
-            Compression::Snappy => self.gather(header, |input, output| {
-                super::Decompress::decompress(&mut super::Snappy::default(), input, output)
-            })?,
+            Compression::Snappy => self.codec = Codec::Snappy(self.gather(header)?),
             #[cfg(feature = "zstd")]
-            Compression::Zstd => self.gather(header, |input, output| {
-                super::Decompress::decompress(&mut super::ZstdDecoder::new(), input, output)
-            })?,
+            Compression::Zstd => {
+                self.codec = Codec::Zstd(self.gather(header)?, super::ZstdDecoder::new());
+            }
             _ => return Err(compressed(header)),
         }
         self.window.clear();

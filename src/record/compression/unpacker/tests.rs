@@ -1,4 +1,5 @@
 use super::*;
+use crate::record::compression::{gzip, lz4};
 use crate::record::{Compress, Decompress, GzipEncoder, Lz4};
 use std::vec::Vec;
 use twox_hash::xxhash32::Hasher as XxHash32;
@@ -6,7 +7,11 @@ use twox_hash::xxhash32::Hasher as XxHash32;
 const SIZES: [usize; 5] = [1, 2, 7, 300, usize::MAX];
 
 /// Decompresses `input` in chunks of `size` bytes. Returns `None` if it is malformed or incomplete.
-fn in_pieces(codec: Codec, input: &[u8], size: usize, window: &mut [u8]) -> Option<Vec<u8>> {
+fn in_pieces(codec: Compression, input: &[u8], size: usize, window: &mut [u8]) -> Option<Vec<u8>> {
+    let codec = match codec {
+        Compression::Gzip => Codec::Gzip(gzip::Pieces::new()),
+        _ => Codec::Lz4(lz4::Pieces::new()),
+    };
     let mut unpacker = Unpacker { codec, ..Unpacker::new(window) };
     let mut content = Vec::new();
     for mut piece in input.chunks(size) {
@@ -26,13 +31,9 @@ fn in_pieces(codec: Codec, input: &[u8], size: usize, window: &mut [u8]) -> Opti
 }
 
 /// Compares the content in chunks with that of the whole. Returns whether the input is valid.
-fn check(codec: Codec, input: &[u8]) -> bool {
-    let compression = match codec {
-        Codec::Gzip => Compression::Gzip,
-        _ => Compression::Lz4,
-    };
+fn check(codec: Compression, input: &[u8]) -> bool {
     let mut whole = std::vec![0; 1 << 19];
-    let len = { compression }.decompress(input, &mut whole);
+    let len = { codec }.decompress(input, &mut whole);
     let expected = len.ok().map(|len| &whole[..len]);
     for size in SIZES {
         let mut window = std::vec![0xa5; 1 << 16];
@@ -62,14 +63,14 @@ fn pieces_have_the_content_of_the_whole() {
     for content in contents() {
         for mut encoder in [GzipEncoder::small(), GzipEncoder::fast()] {
             let len = encoder.compress(&content, &mut packed).unwrap();
-            check(Codec::Gzip, &packed[..len]);
+            check(Compression::Gzip, &packed[..len]);
         }
         let len = { Lz4::STANDARD }.compress(&content, &mut packed).unwrap();
-        check(Codec::Lz4, &packed[..len]);
+        check(Compression::Lz4, &packed[..len]);
     }
     // By the lz4 tool, with a content size and all checksums.
     let frame = "04224d187c401d000000000000008e0f0000006e4b61666b61200600504b61666b61910cd3c800000000cc12306e";
-    check(Codec::Lz4, &unhex(frame));
+    check(Compression::Lz4, &unhex(frame));
 }
 
 fn unhex(hex: &str) -> Vec<u8> {
@@ -80,13 +81,13 @@ fn unhex(hex: &str) -> Vec<u8> {
 
 /// Frames by other programs: two members of gzip with a name, all optional parts of its header, and LZ4 with linked
 /// blocks.
-fn frames() -> [(Codec, Vec<u8>); 3] {
+fn frames() -> [(Compression, Vec<u8>); 3] {
     let gzip = "1f8b08080100000002ff6e616d6500f34e4ccb4e54f0c64e02004d984b751d000000";
     let header = "1f8b081e000000000003020009096e616d65006300a671";
     [
-        (Codec::Gzip, [unhex(gzip), unhex(gzip)].concat()),
-        (Codec::Gzip, [unhex(header), unhex(gzip)[15..].to_vec()].concat()),
-        (Codec::Lz4, unhex("04224d186040820f0000006e4b61666b61200600504b61666b6100000000")),
+        (Compression::Gzip, [unhex(gzip), unhex(gzip)].concat()),
+        (Compression::Gzip, [unhex(header), unhex(gzip)[15..].to_vec()].concat()),
+        (Compression::Lz4, unhex("04224d186040820f0000006e4b61666b61200600504b61666b6100000000")),
     ]
 }
 
@@ -94,8 +95,7 @@ fn frames() -> [(Codec, Vec<u8>); 3] {
 fn damaged_frames_are_errors_in_pieces_too() {
     for (codec, frame) in frames() {
         let mut whole = [0; 100];
-        let compression = if let Codec::Lz4 = codec { Compression::Lz4 } else { Compression::Gzip };
-        assert!({ compression }.decompress(&frame, &mut whole).is_ok());
+        assert!({ codec }.decompress(&frame, &mut whole).is_ok());
         check(codec, &frame);
         for at in 0..frame.len() {
             check(codec, &frame[..at]);
@@ -113,12 +113,13 @@ fn damaged_frames_are_errors_in_pieces_too() {
 fn a_window_is_large_enough_if_it_contains_the_repeated_bytes() {
     let mut packed = std::vec![0; 1 << 18];
     let [_, _, noise, ..] = contents();
-    for (codec, distance) in
-        [Codec::Gzip, Codec::Lz4].into_iter().flat_map(|codec| [(codec, 300), (codec, 1_000)])
+    for (codec, distance) in [Compression::Gzip, Compression::Lz4]
+        .into_iter()
+        .flat_map(|codec| [(codec, 300), (codec, 1_000)])
     {
         let content = [&noise[..distance], &noise[..distance]].concat();
         let len = match codec {
-            Codec::Gzip => GzipEncoder::small().compress(&content, &mut packed).unwrap(),
+            Compression::Gzip => GzipEncoder::small().compress(&content, &mut packed).unwrap(),
             _ => { Lz4::STANDARD }.compress(&content, &mut packed).unwrap(),
         };
         let mut window = std::vec![0; distance];
@@ -164,21 +165,21 @@ fn headers_of_lz4() {
         (INDEPENDENT, 0xc0, false),
     ] {
         let frame = lz4(flags, block_size, &content);
-        assert_eq!(check(Codec::Lz4, &frame), is_valid, "{flags:#x} {block_size:#x}");
+        assert_eq!(check(Compression::Lz4, &frame), is_valid, "{flags:#x} {block_size:#x}");
     }
 }
 
 #[test]
 fn blocks_of_lz4_have_a_maximum_size() {
     for (block_size, most) in [(0x40, 1 << 16), (0x50, 1 << 18)] {
-        assert!(check(Codec::Lz4, &lz4(INDEPENDENT, block_size, &stored_block(most))));
-        assert!(!check(Codec::Lz4, &lz4(INDEPENDENT, block_size, &stored_block(most + 1))));
+        assert!(check(Compression::Lz4, &lz4(INDEPENDENT, block_size, &stored_block(most))));
+        assert!(!check(Compression::Lz4, &lz4(INDEPENDENT, block_size, &stored_block(most + 1))));
     }
     // 237 literals, and a match for the rest of 64 KB.
     let full = [&[0xff, 222][..], &[7; 237], &[1, 0], &[255; 256], &[0]].concat();
     for (end, is_valid) in [(&[0][..], true), (&[0x10, 7], false)] {
         let block = compressed_block(&[&full, end].concat());
-        assert_eq!(check(Codec::Lz4, &lz4(INDEPENDENT, 0x40, &block)), is_valid);
+        assert_eq!(check(Compression::Lz4, &lz4(INDEPENDENT, 0x40, &block)), is_valid);
     }
 }
 
@@ -186,13 +187,13 @@ fn blocks_of_lz4_have_a_maximum_size() {
 fn only_linked_blocks_of_lz4_refer_to_others() {
     // The match is 50 bytes back.
     let blocks = [stored_block(100), compressed_block(&[0, 50, 0, 0x10, 7])].concat();
-    assert!(check(Codec::Lz4, &lz4(LINKED, 0x40, &blocks)));
-    assert!(!check(Codec::Lz4, &lz4(INDEPENDENT, 0x40, &blocks)));
+    assert!(check(Compression::Lz4, &lz4(LINKED, 0x40, &blocks)));
+    assert!(!check(Compression::Lz4, &lz4(INDEPENDENT, 0x40, &blocks)));
 }
 
 #[test]
 fn a_block_of_lz4_does_not_continue_after_its_end() {
     // The distance of the match has one more byte.
     let blocks = [&compressed_block(&[0x10, 7, 1])[..], &[0, 0]].concat();
-    assert!(!check(Codec::Lz4, &lz4(INDEPENDENT, 0x40, &blocks)));
+    assert!(!check(Compression::Lz4, &lz4(INDEPENDENT, 0x40, &blocks)));
 }
