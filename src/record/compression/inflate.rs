@@ -9,13 +9,13 @@ mod whole;
 use super::bit_reader::BitReader;
 use super::deflate::{LENGTH_ORDER, fixed_lengths};
 use codes::{Distances, LITERALS, Literals};
-use whole::Whole;
+pub(super) use whole::Whole;
 
 const MAX_LITERALS: usize = 286;
 const MAX_DISTANCES: usize = 30;
 const END_OF_BLOCK: usize = 256;
 /// The maximum length of a match.
-const MAX_MATCH: usize = 258;
+pub(super) const MAX_MATCH: usize = 258;
 
 /// The place for the content.
 pub(super) trait Output {
@@ -29,11 +29,10 @@ pub(super) trait Output {
     /// Repeats `length` bytes, of which the first is `distance` bytes back. Returns `None` if there are not as many.
     fn repeat(&mut self, length: usize, distance: usize) -> Option<()>;
 
-    /// Fast path: reads any number of symbols from `bits`, and returns the reader after them. Returns `None` if this
-    /// output has no fast path.
-    fn quick_symbols<'i>(&mut self, _: &Inflater, _bits: BitReader<'i>) -> Option<BitReader<'i>> {
-        None
-    }
+    /// Fast path: reads any number of symbols from `bits`, and returns the reader after them. It leaves room for a
+    /// match. Returns `None` if it does not apply.
+    fn quick_symbols<'i>(&mut self, codes: &Inflater, bits: BitReader<'i>)
+    -> Option<BitReader<'i>>;
 }
 
 /// Contains the codes of a block.

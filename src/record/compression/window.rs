@@ -114,7 +114,7 @@ impl<'w> Window<'w> {
     }
 
     /// Lends all bytes to `write`, which returns the number of unread bytes that it has put at their start.
-    #[cfg(any(feature = "snappy", feature = "zstd"))]
+    #[cfg(any(feature = "snappy", feature = "lz4", feature = "zstd"))]
     pub(super) fn overwrite(
         &mut self,
         write: impl FnOnce(&mut [u8]) -> Option<usize>,
@@ -122,6 +122,23 @@ impl<'w> Window<'w> {
         debug_assert!(!self.has_unread());
         self.end = 0;
         write(self.bytes).map(|len| self.advance(len))
+    }
+
+    /// Lends the known bytes and the free ones after them to `write` as one slice, with the number of known bytes. `write` returns
+    /// the number of bytes that it has added, and `spare` more will then still fit. Returns `None` if bytes in use wrap around.
+    #[cfg(feature = "gzip")]
+    #[inline(always)]
+    pub(super) fn extend(
+        &mut self,
+        spare: usize,
+        write: impl FnOnce(&mut [u8], usize) -> Option<usize>,
+    ) -> Option<()> {
+        if self.known.max(self.unread) > self.end {
+            return None;
+        }
+        let limit = self.size().checked_sub(spare)?;
+        let bytes = self.bytes.get_mut(self.end - self.known..limit)?;
+        write(bytes, self.known).map(|len| self.advance(len))
     }
 
     /// Adds the `len` bytes that have been written from `end` on, without wrapping around.

@@ -3,7 +3,7 @@
 use super::TRAILER_LEN;
 use super::header::Header;
 use crate::record::compression::bit_reader::BitReader;
-use crate::record::compression::inflate::{Inflater, Output};
+use crate::record::compression::inflate::{Inflater, MAX_MATCH, Output, Whole};
 use crate::record::compression::window::Window;
 use crate::record::crc::{Checksum, Crc32};
 
@@ -148,5 +148,20 @@ impl Output for Window<'_> {
 
     fn repeat(&mut self, length: usize, distance: usize) -> Option<()> {
         self.repeat(length, distance)
+    }
+
+    // Until the ring wraps around, it is a plain buffer. So a batch that fits is decompressed as fast as by `GzipDecoder`.
+    #[inline(always)]
+    fn quick_symbols<'i>(
+        &mut self,
+        codes: &Inflater,
+        mut bits: BitReader<'i>,
+    ) -> Option<BitReader<'i>> {
+        self.extend(MAX_MATCH, |bytes, len| {
+            let mut output = Whole { bytes, len };
+            bits = output.quick_symbols(codes, bits)?;
+            Some(output.len - len)
+        })?;
+        Some(bits)
     }
 }

@@ -6,9 +6,9 @@ use crate::record::compression::bit_reader::BitReader;
 use crate::record::compression::copy;
 
 /// A buffer for all of the content. Bytes that do not fit are only counted.
-pub(super) struct Whole<'b> {
-    pub(super) bytes: &'b mut [u8],
-    pub(super) len: usize,
+pub(in crate::record::compression) struct Whole<'b> {
+    pub(in crate::record::compression) bytes: &'b mut [u8],
+    pub(in crate::record::compression) len: usize,
 }
 
 impl Output for Whole<'_> {

@@ -6,7 +6,7 @@
 use super::{
     BLOCK_CHECKSUMS, CONTENT_CHECKSUM, CONTENT_SIZE, FRONT_LEN, INDEPENDENT, Lz4, STORED, WORD,
 };
-use crate::record::compression::lz4_block::{LONG, MIN_MATCH};
+use crate::record::compression::lz4_block::{self, LONG, MIN_MATCH};
 use crate::record::compression::window::Window;
 
 /// The state between two chunks.
@@ -85,6 +85,15 @@ impl Pieces {
         lacks_content: bool,
     ) -> Option<()> {
         loop {
+            if let Some((block, rest)) = shortcut!(self.split_block(input)) {
+                // The block needs none of the earlier content, so it can have the whole window once that has been read.
+                if window.has_unread() {
+                    return Some(());
+                }
+                if self.decompress_block(block, window).is_some() {
+                    *input = rest;
+                }
+            }
             if self.part == Part::Token {
                 self.short_sequences(input, window)?;
             }
@@ -97,6 +106,22 @@ impl Pieces {
                 return Some(());
             }
         }
+    }
+
+    /// Splits off the block that begins here, if it is compressed, refers to no other block, and is complete in `input`.
+    fn split_block<'i>(&self, input: &'i [u8]) -> Option<(&'i [u8], &'i [u8])> {
+        let is_start = self.part == Part::Token && self.content == self.max_block;
+        input.split_at_checked(self.block).filter(|_| is_start && self.flags & INDEPENDENT != 0)
+    }
+
+    /// Fast path: decompresses a block at once. Returns `None` without reading if it is malformed, or larger than the window.
+    fn decompress_block(&mut self, block: &[u8], window: &mut Window<'_>) -> Option<()> {
+        let most = self.max_block.min(window.size());
+        window.overwrite(|bytes| lz4_block::decompress(block, bytes.get_mut(..most)?, 0))?;
+        self.block = 0;
+        self.length = 0;
+        self.part = Part::Literals;
+        Some(())
     }
 
     /// Fast path: reads sequences while they are complete in `input`, fit, and have both lengths in their token.

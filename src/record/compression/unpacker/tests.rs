@@ -129,6 +129,32 @@ fn a_window_is_large_enough_if_it_contains_the_repeated_bytes() {
     }
 }
 
+#[test]
+fn the_size_of_the_window_does_not_change_the_content() {
+    let mut random = fastrand::Rng::with_seed(1);
+    let (mut packed, mut window) = (std::vec![0; 1 << 18], std::vec![0xa5; 1 << 18]);
+    for _ in 0..20 {
+        // Matches of any length and distance, between literals.
+        let (mut content, len) = (std::vec![7], random.usize(1 << 16..3 << 16));
+        while content.len() < len {
+            content.extend((0..random.usize(..20)).map(|_| random.u8(..)));
+            let start = random.usize(content.len().saturating_sub(1 << 15)..content.len());
+            (start..start + random.usize(..300)).for_each(|at| content.push(content[at]));
+        }
+        for mut codec in [Compression::Gzip, Compression::Lz4] {
+            let len = codec.compress(&content, &mut packed).unwrap();
+            // The fast paths end near the end of the window, and at the end of a chunk.
+            for room in [1 << 16, content.len() + random.usize(..600) - 300, 1 << 18] {
+                for size in [usize::MAX, random.usize(1..len)] {
+                    let window = &mut window[..room.max(1 << 16)];
+                    let found = in_pieces(codec, &packed[..len], size, window);
+                    assert!(found.as_ref() == Some(&content), "{codec:?} {room} {size}");
+                }
+            }
+        }
+    }
+}
+
 /// Returns an LZ4 frame with these blocks.
 fn lz4(flags: u8, block_size: u8, blocks: &[u8]) -> Vec<u8> {
     let checksum = (XxHash32::oneshot(0, &[flags, block_size]) >> 8) as u8;

@@ -29,6 +29,10 @@ impl Output for General {
         (from..from + length).for_each(|at| self.0.push(self.0[at]));
         Some(())
     }
+
+    fn quick_symbols<'i>(&mut self, _: &Inflater, _: BitReader<'i>) -> Option<BitReader<'i>> {
+        None
+    }
 }
 
 /// Reads `stream` into a buffer of `room` bytes and with the general code, and compares the results. Returns the
