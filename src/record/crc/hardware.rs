@@ -2,45 +2,41 @@
 
 use crc_fast::{CrcAlgorithm, Digest};
 
-/// Continues `crc` with the crate crc32c, if that is the faster one for `bytes` on this processor.
-// Without AVX-512, crc-fast takes up to 1.5 times as long from 128 bytes on. With it, and on aarch64, crc-fast has
-// code for vector instructions that crc32c lacks.
-#[cfg_attr(not(target_arch = "x86_64"), allow(unused_variables))]
-#[inline]
-fn by_crc32c(algorithm: CrcAlgorithm, crc: u32, bytes: &[u8]) -> Option<u32> {
-    #[cfg(target_arch = "x86_64")]
-    {
-        extern crate std;
-        if algorithm == CrcAlgorithm::Crc32Iscsi
-            && bytes.len() >= 128
-            && !std::is_x86_feature_detected!("avx512vl")
-        {
-            return Some(crc32c::crc32c_append(crc, bytes));
+pub(super) struct Crc32c;
+
+impl Crc32c {
+    pub(super) fn append(crc: u32, bytes: &[u8]) -> u32 {
+        if has_fast_vectors() {
+            append(CrcAlgorithm::Crc32Iscsi, crc, bytes)
+        } else {
+            crc32c::crc32c_append(crc, bytes)
         }
     }
-    None
 }
 
-macro_rules! checksums { ($($name:ident: $algorithm:ident;)*) => { $(
-    pub(super) struct $name;
+pub(super) struct Crc32;
 
-    impl $name {
-        pub(super) fn of(bytes: &[u8]) -> u32 {
-            by_crc32c(CrcAlgorithm::$algorithm, 0, bytes)
-                .unwrap_or_else(|| crc_fast::checksum(CrcAlgorithm::$algorithm, bytes) as u32)
-        }
-
-        pub(super) fn append(crc: u32, bytes: &[u8]) -> u32 {
-            by_crc32c(CrcAlgorithm::$algorithm, crc, bytes).unwrap_or_else(|| {
-                // In both algorithms, the state is the inverted checksum.
-                let mut digest = Digest::new_with_init_state(CrcAlgorithm::$algorithm, (!crc).into());
-                digest.update(bytes);
-                digest.finalize() as u32
-            })
-        }
+impl Crc32 {
+    pub(super) fn append(crc: u32, bytes: &[u8]) -> u32 {
+        append(CrcAlgorithm::Crc32IsoHdlc, crc, bytes)
     }
-)* } }
-checksums! {
-    Crc32c: Crc32Iscsi;
-    Crc32: Crc32IsoHdlc;
+}
+
+/// Returns `true` if the vector instructions of crc-fast beat the processor's plain instruction for CRC-32C.
+fn has_fast_vectors() -> bool {
+    // With only narrower vectors, crc-fast takes up to 1.5 times as long.
+    #[cfg(target_arch = "x86_64")]
+    return std::is_x86_feature_detected!("avx512vl");
+    // The instructions belong to the extension for AES. Without it, as on a Raspberry Pi 4, crc-fast uses only tables.
+    #[cfg(target_arch = "aarch64")]
+    return std::arch::is_aarch64_feature_detected!("aes");
+}
+
+/// Continues `crc` with `bytes`, by crc-fast.
+#[inline]
+fn append(algorithm: CrcAlgorithm, crc: u32, bytes: &[u8]) -> u32 {
+    // In both algorithms, the state is the inverted checksum.
+    let mut digest = Digest::new_with_init_state(algorithm, (!crc).into());
+    digest.update(bytes);
+    digest.finalize() as u32
 }
