@@ -30,11 +30,14 @@ impl<const TABLE: usize, const SYMBOLS: usize> Codes<TABLE, SYMBOLS> {
     const SHORT_BITS: u16 = TABLE.ilog2() as u16;
 
     pub(super) const fn new() -> Self {
-        Self {
-            short: [Entry(0); TABLE],
-            counts: [0; MAX_BITS + 1],
-            symbols: [0; SYMBOLS],
-            first_long: (0, 0),
+        // Without `const`, the compiler builds the tables on the stack, and then copies them.
+        const {
+            Self {
+                short: [Entry(0); TABLE],
+                counts: [0; MAX_BITS + 1],
+                symbols: [0; SYMBOLS],
+                first_long: (0, 0),
+            }
         }
     }
 
