@@ -40,16 +40,16 @@ impl Default for GzipDecoder {
 }
 
 /// Compresses to gzip. The value is its working memory, and has a size of 88 KiB, or 7 KiB in the small variant,
-/// which microcontrollers get by default.
+/// which microcontrollers and kernels get by default.
 ///
-/// Compressing takes some stack in addition. `docs/performance.md` in the repository has the peak on a microcontroller.
+/// Compressing takes some stack in addition. `docs/performance.md` in the repository has the peak.
 pub struct GzipEncoder {
     splitter: Splitter,
 }
 
 impl GzipEncoder {
     /// Makes the output about as small as Java's client does by default, with zlib's level 6. Long text can be up to a
-    /// tenth larger. On microcontrollers, which have less memory, the output of 16 KB is up to 12 % larger.
+    /// tenth larger. In the small variant, the output of 16 KB is up to 12 % larger.
     pub const fn small() -> Self {
         Self { splitter: Splitter::new(false) }
     }

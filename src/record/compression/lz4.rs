@@ -17,7 +17,7 @@ use twox_hash::xxhash32::Hasher as XxHash32;
 /// The LZ4 codec.
 ///
 /// Writes the same kind of frames as Kafka's own clients, and reads all frames that need no
-/// dictionary. Compressing puts a hash table of 8 KB on the stack, or of 4 KB on microcontrollers.
+/// dictionary. Compressing puts a hash table of 8 KB on the stack, or of 4 KB on microcontrollers and in kernels.
 ///
 /// Like Kafka's Java client, it reads one frame and ignores the rest of the input, even if that is another frame. A frame
 /// that lacks the standard end mark can end with `00 00 00 80`.

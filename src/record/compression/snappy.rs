@@ -9,7 +9,7 @@ use crate::wire::FromWire;
 /// The Snappy codec.
 ///
 /// Kafka's Java client uses the framing of xerial's library. librdkafka and others write a bare block.
-/// This codec decompresses both. Compressing puts a hash table of 8 KB on the stack, or of 4 KB on microcontrollers.
+/// This codec decompresses both. Compressing puts a hash table of 8 KB on the stack, or of 4 KB on microcontrollers and in kernels.
 ///
 /// Like xerial's library, it skips a header between the blocks of the framing, and ignores up to three bytes after the last one.
 #[derive(Clone, Copy, Debug, Default)]

@@ -56,6 +56,8 @@ use core::fmt;
 /// | LZ4 | The decompressed batch, but at least 258 and at most 65,536 bytes |
 /// | Snappy, Zstandard | The compressed and the decompressed batch together |
 ///
+/// On a computer, give it a window that holds a whole decompressed batch, such as 16 MB, since gzip is slower with a smaller one.
+///
 /// If the window is too small, reading fails with [`ErrorKind::BufferTooSmall`] and a size that is enough. If it cannot even hold
 /// the compressed bytes of Snappy or Zstandard, the error is [`ErrorKind::CompressedBatch`].
 ///

@@ -43,9 +43,9 @@ pub struct ZstdDecoder {
 }
 
 /// Compresses to Zstandard. The value is its working memory, and has a size of 88 KiB, or 7 KiB in the small variant,
-/// which microcontrollers get by default.
+/// which microcontrollers and kernels get by default.
 ///
-/// Compressing takes some stack in addition. `docs/performance.md` in the repository has the peak on a microcontroller.
+/// Compressing takes some stack in addition. `docs/performance.md` in the repository has the peak.
 pub struct ZstdEncoder {
     is_fast: bool,
     tables: matcher::Tables,
@@ -53,7 +53,7 @@ pub struct ZstdEncoder {
 }
 
 impl ZstdEncoder {
-    /// Compresses about as well as the reference implementation at its default level. On microcontrollers, this holds
+    /// Compresses about as well as the reference implementation at its default level. In the small variant, this holds
     /// for input of a few KB.
     pub const fn small() -> Self {
         Self { is_fast: false, tables: matcher::Tables::new(), splitter: Splitter::new() }
