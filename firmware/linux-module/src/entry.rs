@@ -6,7 +6,7 @@ use core::ffi::{CStr, c_char};
 use core::net::SocketAddr;
 use kafka_codec::session::is_valid_topic_name;
 
-/// With a name of this length and the longest topic, each request fits in the outgoing buffer.
+/// The length of the longest name. Even with the longest topic, each request then fits in the outgoing buffer.
 const MAX_NAME_LEN: usize = 255;
 
 /// Returns `true` if the parameters are valid. Otherwise, logs the cause.
