@@ -21,8 +21,9 @@ rust-flags-y += -Cjump-tables=no
 # The loader would keep each function's section apart, and list it in sysfs.
 rust-flags-y += -Zfunction-sections=no
 rust-flags-$(CONFIG_X86_KERNEL_IBT) += -Zcf-protection=branch
-rust-flags-$(CONFIG_MITIGATION_RETPOLINE) += -Zretpoline-external-thunk -Zindirect-branch-cs-prefix
-rust-flags-$(CONFIG_MITIGATION_RETHUNK) += -Zfunction-return=thunk-extern
+# Before Linux 6.9, these two options have shorter names.
+rust-flags-$(or $(CONFIG_MITIGATION_RETPOLINE),$(CONFIG_RETPOLINE)) += -Zretpoline-external-thunk -Zindirect-branch-cs-prefix
+rust-flags-$(or $(CONFIG_MITIGATION_RETHUNK),$(CONFIG_RETHUNK)) += -Zfunction-return=thunk-extern
 rust-flags-$(CONFIG_CALL_PADDING) += -Zpatchable-function-entry=$(CONFIG_FUNCTION_PADDING_BYTES),$(CONFIG_FUNCTION_PADDING_BYTES)
 rust-flags-$(CONFIG_FRAME_POINTER) += -Cforce-frame-pointers=yes
 
