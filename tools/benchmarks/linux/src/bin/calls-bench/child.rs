@@ -21,15 +21,9 @@ pub struct Job {
 pub fn run(job: &Job) -> ! {
     let (address, topic) = (&*job.address, &*job.topic);
     Meter::run(0, TIMEOUT, |meter| match (job.client, job.case.call) {
-        (Client::Codec | Client::CrcHardware, Call::Produce) => {
-            write(codec::Produce::open(address, topic)?, job, meter)
-        }
-        (Client::Codec | Client::CrcHardware, Call::Deliver) => {
-            write(codec::Deliver::open(address, topic)?, job, meter)
-        }
-        (Client::Codec | Client::CrcHardware, Call::Fetch) => {
-            read(codec::Fetch::open(address, topic)?, job, meter)
-        }
+        (Client::Codec, Call::Produce) => write(codec::Produce::open(address, topic)?, job, meter),
+        (Client::Codec, Call::Deliver) => write(codec::Deliver::open(address, topic)?, job, meter),
+        (Client::Codec, Call::Fetch) => read(codec::Fetch::open(address, topic)?, job, meter),
         (Client::Rskafka, Call::Fetch) => {
             read(rskafka::Partition::open(address, topic)?, job, meter)
         }

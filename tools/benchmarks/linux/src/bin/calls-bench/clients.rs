@@ -19,8 +19,6 @@ pub const FETCH_BYTES: usize = 1 << 20;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Client {
     Codec,
-    /// The codec with the feature `crc-hardware`.
-    CrcHardware,
     Rskafka,
     Librdkafka,
 }
@@ -36,12 +34,11 @@ pub trait Reader {
 }
 
 impl Client {
-    pub const ALL: [Self; 4] = [Self::Codec, Self::CrcHardware, Self::Rskafka, Self::Librdkafka];
+    pub const ALL: [Self; 3] = [Self::Codec, Self::Rskafka, Self::Librdkafka];
 
     pub fn name(self) -> &'static str {
         match self {
             Self::Codec => "codec",
-            Self::CrcHardware => "crc-hardware",
             Self::Rskafka => "rskafka",
             Self::Librdkafka => "librdkafka",
         }
@@ -53,7 +50,7 @@ impl FromStr for Client {
 
     fn from_str(name: &str) -> std::result::Result<Self, Self::Err> {
         let client = Self::ALL.into_iter().find(|client| client.name() == name);
-        client.ok_or("expected codec, crc-hardware, rskafka or librdkafka")
+        client.ok_or("expected codec, rskafka or librdkafka")
     }
 }
 

@@ -11,19 +11,17 @@ mod trial;
 
 use linux_bench::Result;
 use linux_bench::broker::Broker;
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Instant;
 
 const USAGE: &str = "\
-calls-bench --broker ADDRESS --hardware PROGRAM [OPTION]... [CASE]...
+calls-bench --broker ADDRESS [OPTION]... [CASE]...
 
 A CASE is the start of names, such as `fetch` or `produce-1x`. Defaults to all cases.
 
   --broker ADDRESS    a single broker on this machine, as it advertises itself
-  --hardware PROGRAM  this program, built with the feature crc-hardware
   --list              prints the names of the cases
-  --only CLIENT       runs only codec, crc-hardware, rskafka or librdkafka
+  --only CLIENT       runs only codec, rskafka or librdkafka
   --turns N           the runs of each client, of which the median counts; defaults to 5, or 3 on the slow link
   --wrap COMMAND      runs each client under this command, such as 'perf record -g'; it is split at spaces
 
@@ -32,7 +30,6 @@ Fails if a client fails, or if it writes or reads other records than it should. 
 /// The options of the command line.
 struct Settings {
     broker: String,
-    hardware: PathBuf,
     only: Option<clients::Client>,
     turns: Option<usize>,
     wrap: String,
@@ -61,12 +58,8 @@ fn run() -> Result<()> {
         cases::all().iter().for_each(|case| println!("{}", case.name()));
         return Ok(());
     }
-    if cfg!(any(feature = "edge", feature = "crc-hardware")) {
-        return Err("this build has crc-hardware: build it with --no-default-features".into());
-    }
     let settings = Settings {
         broker: arguments.value_from_str("--broker")?,
-        hardware: arguments.value_from_str("--hardware")?,
         only: arguments.opt_value_from_str("--only")?,
         turns: arguments.opt_value_from_str("--turns")?,
         wrap: arguments.opt_value_from_str("--wrap")?.unwrap_or_default(),

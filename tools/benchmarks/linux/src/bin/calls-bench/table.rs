@@ -11,10 +11,9 @@ const BLANK: &str = "-";
 /// Prints a row for each case. A ratio is the codec's figure divided by that of the peer that is better in this figure.
 pub fn print(results: &[(Case, BTreeMap<Client, Figures>)]) {
     println!(
-        "| Call and batch | CPU for a batch, µs | rskafka | librdkafka | Ratio | With `crc-hardware` \
-         | MB/s | rskafka | librdkafka | Ratio | With `crc-hardware` |"
+        "| Call and batch | CPU for a batch, µs | rskafka | librdkafka | Ratio | MB/s | rskafka | librdkafka | Ratio |"
     );
-    println!("|---|{}", "---:|".repeat(10));
+    println!("|---|{}", "---:|".repeat(8));
     for (case, results) in results {
         let figures = Client::ALL.map(|client| results.get(&client));
         let cpu = cells(figures.map(|figures| Some(figures?.cpu)), f64::min);
@@ -23,15 +22,12 @@ pub fn print(results: &[(Case, BTreeMap<Client, Figures>)]) {
     }
 }
 
-/// Returns the five cells for one figure of all clients.
-fn cells(
-    [codec, hardware, rskafka, librdkafka]: [Option<f64>; 4],
-    better: fn(f64, f64) -> f64,
-) -> String {
+/// Returns the four cells for one figure of all clients.
+fn cells([codec, rskafka, librdkafka]: [Option<f64>; 3], better: fn(f64, f64) -> f64) -> String {
     let best = rskafka.into_iter().chain(librdkafka).reduce(better);
     let values = [codec, rskafka, librdkafka].map(|value| value.map(round));
-    let ratios = [codec, hardware].map(|value| Some(format!("{:.2}", value? / best?)));
-    let cells = values.into_iter().chain(ratios).map(|cell| cell.unwrap_or(BLANK.into()));
+    let ratio = codec.zip(best).map(|(codec, best)| format!("{:.2}", codec / best));
+    let cells = values.into_iter().chain([ratio]).map(|cell| cell.unwrap_or(BLANK.into()));
     cells.collect::<Vec<_>>().join(" | ")
 }
 

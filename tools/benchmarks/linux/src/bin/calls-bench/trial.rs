@@ -90,14 +90,10 @@ enum Check {
 
 impl Trial<'_> {
     fn run(&self, job: &Job, check: Check) -> Result<Measurement> {
-        let program = match job.client {
-            Client::CrcHardware => self.settings.hardware.clone(),
-            _ => env::current_exe()?,
-        };
         let fail =
             |reason: &str| format!("{} in {}: {reason}", job.client.name(), self.case.name());
         let ends = self.topics.ends()?;
-        let measured = meter::spawn(&program, &self.settings.wrap, job)?;
+        let measured = meter::spawn(&env::current_exe()?, &self.settings.wrap, job)?;
         let Measurement { records, payload, digest, .. } = measured;
         measured.verify(records, self.case.all_records()).map_err(|reason| fail(&reason))?;
 

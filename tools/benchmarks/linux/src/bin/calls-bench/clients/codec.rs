@@ -14,7 +14,7 @@ use std::time::Duration;
 const SMALL: usize = 512;
 /// The size of a buffer that holds any batch.
 const BATCH: usize = 1 << 20;
-/// The size of the window in the README's program.
+/// The size of the window in the README's program. It holds any batch, so `fetch` decompresses each at once.
 const WINDOW: usize = 16 << 20;
 
 type Kafka<'a> = Connection<'a, StdStream<TcpStream>>;
