@@ -27,7 +27,7 @@ pub(crate) fn check(results: &[Measured]) -> bool {
     let mut budgets = parse(&text);
     let (mut passed, mut failed) = (0, 0);
     for one in results {
-        let (job, count) = (one.case.job(), one.instructions as f64);
+        let (job, count) = (one.case.job(), counted(one) as f64);
         let fault = match budgets.remove(&job) {
             _ if one.result == 0 => Some("does not work".to_owned()),
             _ if one.allocations != 0 => Some(format!("allocates {} times", one.allocations)),
@@ -56,10 +56,14 @@ pub(crate) fn check(results: &[Measured]) -> bool {
 /// Stores the results as budgets. Budgets of other jobs are not changed.
 pub(crate) fn write(results: &[Measured]) -> bool {
     let mut budgets = fs::read_to_string(PATH).map_or(BTreeMap::new(), |text| parse(&text));
-    budgets.extend(results.iter().map(|one| (one.case.job(), one.instructions)));
+    budgets.extend(results.iter().map(|one| (one.case.job(), counted(one))));
     let lines = budgets.iter().map(|(job, budget)| format!("\"{job}\" = {budget}\n"));
     let text = HEAD.to_owned() + &lines.collect::<String>();
     fs::write(PATH, text).is_ok()
+}
+
+fn counted(one: &Measured) -> u64 {
+    one.instructions.expect("cases with budgets are counted")
 }
 
 /// Parses lines of the form `"job" = number`.

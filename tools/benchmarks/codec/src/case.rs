@@ -38,6 +38,11 @@ impl Case {
         let has_records = shapes::is_name(self.message) || WHOLE_FETCHES.contains(&self.message);
         [DECODE, VISIT, ENCODE].contains(&self.work) && !has_records
     }
+
+    /// Returns `true` if the headline compares the time of the case, which it does for messages and the shapes of batches.
+    pub fn is_in_headline(&self) -> bool {
+        [DECODE, VISIT, ENCODE, BUILD].contains(&self.work.trim_end_matches("-pinned"))
+    }
 }
 
 /// Collects the cases of one codec with one message.
@@ -76,6 +81,12 @@ pub const REWRITE: &str = "rewrite";
 pub const BUILD: &str = "build";
 /// Only computes the CRC. For a single batch, the result is the CRC.
 pub const CRC: &str = "crc";
+/// Verifies a stock batch, decompresses it, and sums the fields of its records.
+pub const READ: &str = "read";
+/// Sends a Fetch request, copies the response from the transport, and reads its stock batch.
+pub const FETCH: &str = "fetch";
+/// Builds a batch of records and compresses it. The result is its size, which differs between codecs.
+pub const WRITE: &str = "write";
 /// Compresses content. The result is the compressed size, which differs between codecs.
 pub const COMPRESS: &str = "compress";
 /// Decompresses content. The result is its size.

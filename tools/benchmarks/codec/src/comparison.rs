@@ -25,12 +25,18 @@ impl<'m> Comparison<'m> {
         self.ratio(|one| one.nanoseconds)
     }
 
+    /// Returns the peer that took the least time.
+    pub(crate) fn fastest_peer(&self) -> Option<&'m Measured> {
+        let timed = self.peers.iter().filter_map(|peer| Some((peer.nanoseconds?, *peer)));
+        timed.min_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, peer)| peer)
+    }
+
     pub(crate) fn instructions(&self) -> Option<f64> {
-        self.ratio(|one| Some(one.instructions as f64))
+        self.ratio(|one| Some(one.instructions? as f64))
     }
 
     /// Returns the figure of this codec divided by the lowest of the peers, or `None` if there is no peer.
-    pub(crate) fn ratio(&self, figure: fn(&Measured) -> Option<f64>) -> Option<f64> {
+    fn ratio(&self, figure: fn(&Measured) -> Option<f64>) -> Option<f64> {
         let best = self.peers.iter().filter_map(|peer| figure(peer)).min_by(f64::total_cmp)?;
         Some(figure(self.ours)? / best)
     }

@@ -1,6 +1,7 @@
 //! Generated content to compress, which is the same in each run.
 
 use fastrand::Rng;
+use std::iter;
 
 /// Appends an entry, given its time in milliseconds.
 type Append = fn(&mut Vec<u8>, u64, &mut Rng);
@@ -10,6 +11,39 @@ pub fn generate(len: usize) -> Vec<(String, Vec<u8>)> {
     let kinds: [(&str, Append); 4] =
         [("JSON", json), ("log text", log), ("binary readings", reading), ("random bytes", noise)];
     kinds.map(|(name, append)| (name.to_owned(), entries(append, len))).into()
+}
+
+/// Returns an endless series of values for records, each with its time in milliseconds. A value is a JSON document, a line of a log,
+/// ten binary readings, or 1,000 random bytes.
+///
+/// # Panics
+/// If `content` is not one of [`CONTENTS`](crate::samples::CONTENTS).
+pub(crate) fn values(content: &str) -> impl Iterator<Item = (u64, Vec<u8>)> {
+    match content {
+        "json" => series(json, 1),
+        "log" => series(log, 1),
+        "binary" => series(reading, 200),
+        "noise" => series(noise, 1_000),
+        _ => panic!("no content is called {content}"),
+    }
+}
+
+/// Returns an endless series of values of `len` random bytes, each with its time in milliseconds.
+pub(crate) fn random_values(len: usize) -> impl Iterator<Item = (u64, Vec<u8>)> {
+    series(noise, len)
+}
+
+/// Returns values with as many whole entries as it takes to reach `len` bytes.
+fn series(append: Append, len: usize) -> impl Iterator<Item = (u64, Vec<u8>)> {
+    let (mut time, mut random) = (1_700_000_000_000, Rng::with_seed(7));
+    iter::repeat_with(move || {
+        let mut value = Vec::new();
+        while value.len() < len {
+            time += random.u64(..200);
+            append(&mut value, time, &mut random);
+        }
+        (time, value)
+    })
 }
 
 /// Returns `len` bytes of the entries that `append` writes.

@@ -2,7 +2,6 @@
 //! measured.
 
 use crate::Measured;
-use crate::case::{BUILD, DECODE, ENCODE, VISIT};
 use crate::comparison::Comparison;
 
 /// The most used peer. It has cases for each type of input, whose names start with this.
@@ -14,19 +13,24 @@ pub(crate) fn print(results: &[Measured]) {
     instructions(results);
 }
 
-/// Compares all jobs on messages and batches with the fastest peer of each.
+/// Compares all jobs on messages and batches with the fastest peer of each, and names the worst.
 fn time(results: &[Measured]) {
-    let is_kafka = |comparison: &&Comparison<'_>| {
-        let work = comparison.ours.case.work;
-        [DECODE, VISIT, ENCODE, BUILD].contains(&work.trim_end_matches("-pinned"))
-    };
-    let mut ratios: Vec<_> =
-        Comparison::all(results).iter().filter(is_kafka).filter_map(Comparison::time).collect();
-    ratios.sort_by(f64::total_cmp);
-    let (Some(lowest), Some(highest)) = (ratios.first(), ratios.last()) else { return };
-    let (count, median) = (ratios.len(), median(&ratios));
+    let mut jobs = Vec::new();
+    for comparison in Comparison::all(results) {
+        let case = &comparison.ours.case;
+        if let (Some(ratio), Some(peer)) = (comparison.time(), comparison.fastest_peer())
+            && case.is_in_headline()
+        {
+            jobs.push((ratio, case.job(), peer.case.codec));
+        }
+    }
+    jobs.sort_by(|a, b| a.0.total_cmp(&b.0));
+    let Some((highest, job, peer)) = jobs.last() else { return };
+    let ratios: Vec<_> = jobs.iter().map(|(ratio, ..)| *ratio).collect();
+    let (count, lowest, median) = (ratios.len(), ratios[0], median(&ratios));
     println!(
-        "Over {count} cases, the codec takes **{lowest:.2} to {highest:.2} of their time, with a median of {median:.2}**.\n"
+        "Over {count} cases, the codec takes **{lowest:.2} to {highest:.2} of their time, with a median of {median:.2}**. \
+         The worst is `{job}`, at {highest:.2} of the time of {peer}.\n"
     );
 }
 

@@ -1,9 +1,10 @@
 //! Prints the comparisons with the peers as `docs/performance.md` shows them. Rows whose cases were not measured are
 //! left out.
 
-use crate::case::{BUILD, COMPRESS, DECOMPRESS, ENCODE, REWRITE, VISIT};
+mod compression;
+
+use crate::case::{BUILD, ENCODE, REWRITE, VISIT};
 use crate::comparison::Comparison;
-use crate::samples::{CONTENTS, LARGE_BATCH, USUAL_BATCH, compression_name};
 use crate::table::time;
 use crate::{Measured, headline};
 
@@ -22,20 +23,12 @@ const MESSAGES: [(&str, &str, &str); 11] = [
     ("Write a batch of 100 records with values of 100 bytes", "key-0h-near-100b-x100", BUILD),
 ];
 
-/// The formats in the table of compression: their text and name.
-const FORMATS: [(&str, &str); 4] = [
-    ("gzip beside flate2 with zlib-rs", "gzip"),
-    ("Snappy beside snap", "snappy"),
-    ("LZ4 beside lz4_flex", "lz4"),
-    ("Zstandard beside the C library", "zstd"),
-];
-
 /// Prints the headline, the table of messages, and that of compression.
 pub(crate) fn print(results: &[Measured]) {
     headline::print(results);
     let comparisons = Comparison::all(results);
     messages(&comparisons);
-    compression(&comparisons);
+    compression::print(&comparisons);
 }
 
 fn messages(comparisons: &[Comparison<'_>]) {
@@ -45,33 +38,6 @@ fn messages(comparisons: &[Comparison<'_>]) {
         Some(format!("| {text} | {ours} | {:.2} | {:.2} |", found.time()?, found.instructions()?))
     });
     print_table(&["Case", "Time", "Ratio of time", "Ratio of instructions"], rows.collect());
-}
-
-fn compression(comparisons: &[Comparison<'_>]) {
-    let [json, others @ ..] = CONTENTS;
-    let mut rows = Vec::new();
-    for (text, format) in FORMATS {
-        let row = |text: &str, work, figure: fn(&Measured) -> Option<f64>| {
-            let mut row = format!("| {text} |");
-            for len in [USUAL_BATCH, LARGE_BATCH] {
-                let ratio = |content| {
-                    find(comparisons, compression_name(format, content, len), work)?.ratio(figure)
-                };
-                let worst = others
-                    .into_iter()
-                    .try_fold(0.0, |worst, other| Some(ratio(other)?.max(worst)))?;
-                row += &format!(" {:.2} | {worst:.2} |", ratio(json)?);
-            }
-            Some(row)
-        };
-        rows.extend(row(&format!("{text}: size"), COMPRESS, |one| Some(one.result as f64)));
-        rows.extend(row("time to compress", COMPRESS, |one| one.nanoseconds));
-        rows.extend(row("time to decompress", DECOMPRESS, |one| one.nanoseconds));
-    }
-    print_table(
-        &["Ratio", "16 KB, JSON", "16 KB, worst other", "128 KB, JSON", "128 KB, worst other"],
-        rows,
-    );
 }
 
 fn print_table(head: &[&str], rows: Vec<String>) {

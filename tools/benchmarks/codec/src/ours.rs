@@ -4,12 +4,13 @@
 //! only reading the events.
 
 mod capture;
-pub mod codecs;
+mod codecs;
 mod events;
 mod gateway;
 mod hostile;
 mod pinned;
 mod records;
+pub mod stock;
 mod streams;
 mod tokens;
 mod traffic;
@@ -59,7 +60,7 @@ pub fn cases(batches: &[Sample]) -> Vec<Case> {
     gateway::add(all);
     records::add(all, batches);
     streams::add(all);
-    codecs::add(all, samples::LARGE_BATCH);
+    codecs::add(all);
     cases
 }
 

@@ -61,16 +61,8 @@ pub fn encoded(message: &str) -> (i16, &'static [u8]) {
 /// The names of the contents to compress.
 pub const CONTENTS: [&str; 4] = ["json", "log", "binary", "noise"];
 
-/// The usual size of a batch, which is the default of Kafka's producer.
-pub const USUAL_BATCH: usize = 16 << 10;
-/// The size of a large batch.
+/// The size of the content in the cases that only compress or decompress.
 pub const LARGE_BATCH: usize = 128 << 10;
-
-/// Returns the name in the cases that compress `len` bytes of a content, such as `gzip-json` or `gzip-json-16k`.
-pub fn compression_name(format: &str, content: &str, len: usize) -> &'static str {
-    let size = if len == LARGE_BATCH { String::new() } else { format!("-{}k", len >> 10) };
-    format!("{format}-{content}{size}").leak()
-}
 
 /// Returns [`LARGE_BATCH`] bytes of content to compress.
 ///

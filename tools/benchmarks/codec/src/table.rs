@@ -2,7 +2,7 @@
 //! other.
 
 use crate::Measured;
-use crate::case::{COMPRESS, WALK, WALK_VISIT};
+use crate::case::{COMPRESS, WALK, WALK_VISIT, WRITE};
 use crate::ours::CODEC;
 
 /// Prints each case in a line. Returns `false` if codecs that do the same work have different
@@ -25,9 +25,9 @@ pub(crate) fn full(results: &[Measured]) -> bool {
             println!(
                 "{name:34} {:24} {:>13} {:>13} {:>6} {:>7} {:>10} {:>6}",
                 one.case.codec,
-                thousands(one.instructions),
+                one.instructions.map_or(String::new(), thousands),
                 for_each(one),
-                ratio(|one| Some(one.instructions as f64)),
+                ratio(|one| Some(one.instructions? as f64)),
                 thousands(one.allocations),
                 time(one.nanoseconds),
                 ratio(|one| one.nanoseconds),
@@ -41,7 +41,9 @@ pub(crate) fn full(results: &[Measured]) -> bool {
 pub(crate) fn results_agree(results: &[Measured]) -> bool {
     let mut passed = true;
     for job in jobs(results) {
-        let ours = job.iter().find(|one| one.case.codec == CODEC && one.case.work != COMPRESS);
+        let ours = job
+            .iter()
+            .find(|one| one.case.codec == CODEC && ![COMPRESS, WRITE].contains(&one.case.work));
         for one in &job {
             if one.result == 0 || ours.is_some_and(|ours| ours.result != one.result) {
                 eprintln!("{}: its result is {:x}", one.case.name(), one.result);
@@ -54,10 +56,11 @@ pub(crate) fn results_agree(results: &[Measured]) -> bool {
 
 /// Returns the instructions for each event if the case counts events, and otherwise for each byte.
 fn for_each(one: &Measured) -> String {
+    let Some(instructions) = one.instructions else { return String::new() };
     if one.case.work.starts_with(WALK) && one.case.work != WALK_VISIT {
-        format!("{:.0} event", one.instructions as f64 / one.result as f64)
+        format!("{:.0} event", instructions as f64 / one.result as f64)
     } else {
-        format!("{:.2} byte ", one.instructions as f64 / one.case.size as f64)
+        format!("{:.2} byte ", instructions as f64 / one.case.size as f64)
     }
 }
 
@@ -69,6 +72,7 @@ pub(crate) fn growth(results: &[Measured]) -> bool {
         "{:24} {:11} {:>12} {:>14} {:>17} {:>10}",
         "work", "message", "bytes", "instructions", "instructions/byte", "ns/byte"
     );
+    let counted = |one: &Measured| one.instructions.expect("growth is counted");
     let mut works: Vec<_> = results.iter().map(|one| one.case.work).collect();
     works.dedup();
     works.sort_unstable();
@@ -81,12 +85,12 @@ pub(crate) fn growth(results: &[Measured]) -> bool {
                 "{work:24} {:11} {:>12} {:>14} {:>17.2} {:>10}",
                 one.case.message,
                 thousands(one.case.size as u64),
-                thousands(one.instructions),
-                one.instructions as f64 / size,
+                thousands(counted(one)),
+                counted(one) as f64 / size,
                 one.nanoseconds.map_or(String::new(), |ns| format!("{:.3}", ns / size)),
             );
         }
-        let each = |one: &Measured| one.instructions as f64 / one.case.size as f64;
+        let each = |one: &Measured| counted(one) as f64 / one.case.size as f64;
         if let [_, small, .., large] = points[..]
             && each(large) > each(small) * 1.1
         {

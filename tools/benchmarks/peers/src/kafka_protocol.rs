@@ -148,7 +148,7 @@ fn shape(all: &mut Vec<Case>, sample: &Sample) {
     });
 }
 
-fn visit(records: &[Record], sum: &mut Sum) {
+pub fn visit(records: &[Record], sum: &mut Sum) {
     for record in records {
         record.offset.visit(sum);
         record.timestamp.visit(sum);

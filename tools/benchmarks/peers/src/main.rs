@@ -22,7 +22,6 @@ macro_rules! visit_own { ($($t:ty: |$sum:ident, $value:ident| $add:expr;)*) => {
     } )*
 } }
 
-mod codecs;
 mod crc;
 mod kacrab;
 mod kafka_protocol;
@@ -32,15 +31,14 @@ mod krabka_owned;
 mod nisshi;
 mod odradek;
 mod partitionline;
+mod stock;
 
 use kafka_codec_benches::case::Case;
-use kafka_codec_benches::ours;
-use kafka_codec_benches::samples::{LARGE_BATCH, USUAL_BATCH};
 use kafka_codec_benches::shapes::Sample;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    kafka_codec_benches::main(cases)
+    kafka_codec_benches::main(cases, stock::cases)
 }
 
 fn cases(batches: &[Sample]) -> Vec<Case> {
@@ -54,9 +52,5 @@ fn cases(batches: &[Sample]) -> Vec<Case> {
     partitionline::add(&mut cases, batches);
     nisshi::add(&mut cases, batches);
     crc::add(&mut cases);
-    // This codec has its own cases for large batches anyway, since those have budgets.
-    ours::codecs::add(&mut cases, USUAL_BATCH);
-    codecs::add(&mut cases, USUAL_BATCH);
-    codecs::add(&mut cases, LARGE_BATCH);
     cases
 }

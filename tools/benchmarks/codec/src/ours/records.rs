@@ -64,14 +64,18 @@ fn batches(
 #[inline(always)]
 fn records(batch: &RecordBatch<'_>, sum: &mut Sum) -> Result<()> {
     for record in batch.records()? {
-        let record = record?;
-        record.offset.visit(sum);
-        record.timestamp.visit(sum);
-        record.key.visit(sum);
-        record.value.visit(sum);
-        sum.number(record.headers.len() as i64);
+        visit(&record?, sum);
     }
     Ok(())
+}
+
+#[inline(always)]
+pub(super) fn visit(record: &Record<'_>, sum: &mut Sum) {
+    record.offset.visit(sum);
+    record.timestamp.visit(sum);
+    record.key.visit(sum);
+    record.value.visit(sum);
+    sum.number(record.headers.len() as i64);
 }
 
 /// Reads and builds a batch.
@@ -101,7 +105,7 @@ fn shape(all: &mut Vec<Case>, sample: &Sample) {
 }
 
 /// Returns the record as a producer has it, with headers that are not encoded.
-fn given(record: Record<'static>) -> Record<'static> {
+pub(super) fn given(record: Record<'static>) -> Record<'static> {
     let headers: &'static [RecordHeader<'static>] = Vec::leak(record.headers.iter().collect());
     Record { headers: headers.into(), ..record }
 }

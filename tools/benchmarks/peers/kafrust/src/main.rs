@@ -21,7 +21,7 @@ use std::process::ExitCode;
 const CODEC: &str = "kafrust-protocol";
 
 fn main() -> ExitCode {
-    kafka_codec_benches::main(cases)
+    kafka_codec_benches::main(cases, Vec::new)
 }
 
 fn cases(batches: &[Sample]) -> Vec<Case> {
