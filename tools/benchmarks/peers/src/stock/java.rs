@@ -4,7 +4,7 @@ use bytes::BytesMut;
 use kafka_protocol::records::{Compression, Record, RecordBatchEncoder, RecordEncodeOptions};
 use lz4::liblz4::BlockChecksum;
 use lz4::{BlockMode, BlockSize, ContentChecksum, EncoderBuilder};
-use std::io::Write;
+use std::io::{self, Write};
 
 /// The size of a batch's header, after which the compressed records begin.
 const HEADER_LEN: usize = 61;
@@ -14,24 +14,41 @@ const HEADER_LEN: usize = 61;
 /// # Panics
 /// If the compressed records do not begin as Java's do.
 pub fn batch(records: &[Record], options: &RecordEncodeOptions) -> &'static [u8] {
-    // For LZ4, kafka-protocol uses a higher level than Java, and adds two checksums that readers would have to verify.
-    let lz4 = |plain: &mut BytesMut, out: &mut Vec<u8>, _| {
-        let mut encoder = EncoderBuilder::new()
-            .block_mode(BlockMode::Independent)
-            .block_size(BlockSize::Max64KB)
-            .block_checksum(BlockChecksum::NoBlockChecksum)
-            .checksum(ContentChecksum::NoChecksum)
-            .build(out)?;
-        encoder.write_all(plain)?;
-        Ok(encoder.finish().1?)
+    // kafka-protocol itself writes gzip and Snappy as Java does.
+    let compress = match options.compression {
+        Compression::Lz4 => Some(lz4 as fn(&[u8], &mut Vec<u8>) -> io::Result<()>),
+        Compression::Zstd => Some(zstd as _),
+        _ => None,
     };
-    let custom = (options.compression == Compression::Lz4).then_some(lz4);
+    let custom = compress.map(|compress| {
+        move |plain: &mut BytesMut, out: &mut Vec<u8>, _| Ok(compress(plain, out)?)
+    });
     let mut batch = Vec::new();
     RecordBatchEncoder::encode_with_custom_compression(&mut batch, records, options, custom)
         .expect("a batch");
-    let codec = options.compression;
-    assert!(batch[HEADER_LEN..].starts_with(start(codec)), "{codec:?} is not in Java's format");
+    let expected = start(options.compression);
+    let found = &batch[HEADER_LEN..][..expected.len()];
+    assert_eq!(found, expected, "{:?} is not in Java's format", options.compression);
     batch.leak()
+}
+
+// kafka-protocol uses a higher level than Java, and adds two checksums that readers would have to verify.
+fn lz4(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
+    let mut encoder = EncoderBuilder::new()
+        .block_mode(BlockMode::Independent)
+        .block_size(BlockSize::Max64KB)
+        .block_checksum(BlockChecksum::NoBlockChecksum)
+        .checksum(ContentChecksum::NoChecksum)
+        .build(out)?;
+    encoder.write_all(plain)?;
+    encoder.finish().1
+}
+
+// kafka-protocol states the size of a short content, which Java's stream does not know.
+fn zstd(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
+    let mut encoder = zstd::Encoder::new(out, zstd::DEFAULT_COMPRESSION_LEVEL)?;
+    encoder.write_all(plain)?;
+    encoder.finish().map(drop)
 }
 
 /// Returns the first bytes of what Java writes at its default level.
