@@ -64,18 +64,14 @@ fn batches(
 #[inline(always)]
 fn records(batch: &RecordBatch<'_>, sum: &mut Sum) -> Result<()> {
     for record in batch.records()? {
-        visit(&record?, sum);
+        let record = record?;
+        record.offset.visit(sum);
+        record.timestamp.visit(sum);
+        record.key.visit(sum);
+        record.value.visit(sum);
+        sum.number(record.headers.len() as i64);
     }
     Ok(())
-}
-
-#[inline(always)]
-pub(super) fn visit(record: &Record<'_>, sum: &mut Sum) {
-    record.offset.visit(sum);
-    record.timestamp.visit(sum);
-    record.key.visit(sum);
-    record.value.visit(sum);
-    sum.number(record.headers.len() as i64);
 }
 
 /// Reads and builds a batch.

@@ -1,11 +1,11 @@
 //! Whole jobs on a batch that a stock compressor has written: reading it, fetching it, and writing the same records.
 
 use super::CODEC;
-use super::records::{given, visit};
+use super::records::given;
 use crate::case::{Case, Cases, FETCH, READ, WRITE};
 use crate::replay::{Replay, TOPIC};
 use crate::stock::Input;
-use crate::visit::Sum;
+use crate::visit::{Sum, Visit};
 use kafka_codec::record::{
     BatchBuilder, BatchOptions, Compression, PartitionReader, Record, RecordBatch, StreamedRecord,
     Unpacker,
@@ -39,6 +39,15 @@ fn read(batch: &[u8], buffer: &mut [u8]) -> Result<u64> {
         visit(&record?, &mut sum);
     }
     Ok(sum.0)
+}
+
+#[inline(always)]
+fn visit(record: &Record<'_>, sum: &mut Sum) {
+    record.offset.visit(sum);
+    record.timestamp.visit(sum);
+    record.key.visit(sum);
+    record.value.visit(sum);
+    sum.number(record.headers.len() as i64);
 }
 
 /// The connection and the buffers that a consumer keeps between its calls.
