@@ -69,8 +69,8 @@ fn known_data_is_compressed_to_known_sizes() {
         (
             "small numbers more often than large ones",
             skewed.collect(),
-            [24901, 24769, 24743, 24743, 30015, 30026],
-            [24726, 24769, 25763, 25763, 30015, 30026],
+            [24848, 24769, 24743, 24743, 30015, 30026],
+            [24707, 24769, 25763, 25763, 30015, 30026],
         ),
         (
             "counters",
@@ -87,8 +87,8 @@ fn known_data_is_compressed_to_known_sizes() {
         (
             "noise, then repetitions",
             [random.bytes(40_000, 256), repetitions(9_000)].concat(),
-            [44942, 46262, 45477, 45580, 46436, 44938],
-            [45237, 46376, 46545, 46769, 46545, 44978],
+            [44800, 46262, 45477, 45580, 46436, 44938],
+            [45092, 46376, 46545, 46769, 46545, 44978],
         ),
     ] {
         let encoders: [&mut dyn Compress; 6] = [

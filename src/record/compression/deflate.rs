@@ -89,8 +89,9 @@ fn write(block: &Block<'_>, bits: &mut BitWriter<'_>, is_last: bool) -> Option<(
     assign_codes(lengths.get(..DISTANCES)?, of_symbols);
     assign_codes(lengths.get(DISTANCES..)?, of_distances);
     each_symbol(block, |symbol, extra, extra_len| {
-        bits.put(u32::from(*codes.get(symbol)?), u32::from(*lengths.get(symbol)?))?;
-        bits.put(extra, extra_len)
+        // A code and its extra bits have at most 28 bits together.
+        let len = u32::from(*lengths.get(symbol)?);
+        bits.put(u32::from(*codes.get(symbol)?) | extra << len, len + extra_len)
     })
 }
 

@@ -10,7 +10,9 @@ const HASHED: usize = 4;
 /// A match of this length is used without looking for a longer one at the next byte.
 const LONG: usize = 32;
 /// After this number of bytes without a match, only every second byte is looked up, then every third, and so on.
-const UNMATCHED: usize = 1024;
+const UNMATCHED: usize = 256;
+/// The most bytes that are skipped at once. With larger steps, the search would miss the matches after a long run of random bytes.
+const MAX_STEP: usize = 16;
 
 /// For each hash, the positions at which it occurred last, starting with the latest. As in `repeats`, the low
 /// 16 bits are enough.
@@ -38,8 +40,8 @@ impl<'a, 't> Search<'a, 't> {
 
     /// Returns the entries for the hash at a position.
     fn ways(&mut self, position: usize) -> Option<&mut [u16; SEARCH_WAYS]> {
-        let bytes = u32::from_le_bytes(*self.input.get(position..)?.first_chunk::<HASHED>()?);
-        let hash = bytes.wrapping_mul(0x9e37_79b1) >> (u32::BITS - SEARCH_BITS);
+        let hash =
+            word(self.input, position)?.wrapping_mul(0x9e37_79b1) >> (u32::BITS - SEARCH_BITS);
         self.table.get_mut(hash as usize)
     }
 
@@ -54,30 +56,40 @@ impl<'a, 't> Search<'a, 't> {
         Some(before)
     }
 
-    /// Returns the longest match at a position, and adds the position to the table. Returns `None` at the end
-    /// of the input.
-    fn longest(&mut self, position: usize) -> Option<Match> {
-        let ways = self.add(position)?;
-        let rest = self.input.get(position..)?;
-        let mut best = Match::default();
-        for way in ways {
-            let distance = (position as u16).wrapping_sub(way);
-            let earlier = position.checked_sub(distance.into());
-            let Some(earlier) = earlier.filter(|_| (1..=self.max_distance).contains(&distance))
-            else {
-                continue;
-            };
-            let earlier = self.input.get(earlier..)?;
-            // Without this byte, the match is not longer than the best so far.
-            if earlier.get(best.length) == rest.get(best.length) {
-                let length = common_length(rest, earlier);
-                if length > best.length {
-                    best = Match { length, distance };
+    tuned! {
+        /// Returns the longest match at a position, which is shorter than [`HASHED`] if there is none, and adds the position to the
+        /// table. Returns `None` at the end of the input.
+        fn longest(&mut self, position: usize) -> Option<Match> {
+            let ways = self.add(position)?;
+            let rest = self.input.get(position..)?;
+            let farthest = position.min(self.max_distance.into());
+            let mut best = Match { length: HASHED - 1, distance: 0 };
+            for way in ways {
+                let distance = (position as u16).wrapping_sub(way);
+                // The remaining entries are older still.
+                if !(1..=farthest).contains(&distance.into()) {
+                    break;
+                }
+                let earlier = self.input.get(position - usize::from(distance)..)?;
+                // A longer match has the byte after the best one. Comparing a word rules out more entries than that byte would.
+                let from = best.length + 1 - HASHED;
+                let Some(wanted) = word(rest, from) else { break };
+                if word(earlier, from) == Some(wanted) {
+                    let length = common_length(rest, earlier);
+                    if length > best.length {
+                        best = Match { length, distance };
+                    }
                 }
             }
+            Some(best)
         }
-        Some(best)
     }
+}
+
+/// Returns the [`HASHED`] bytes at the index `from`.
+#[inline]
+fn word(bytes: &[u8], from: usize) -> Option<u32> {
+    bytes.get(from..from + HASHED)?.first_chunk().map(|word| u32::from_le_bytes(*word))
 }
 
 impl<'a> Iterator for Search<'a, '_> {
@@ -100,7 +112,7 @@ impl<'a> Iterator for Search<'a, '_> {
             }
             (at, found) = (at + 1, next);
             // Growing steps save time on input that cannot be compressed.
-            let step = (at - self.position) / UNMATCHED;
+            let step = MAX_STEP.min((at - self.position) / UNMATCHED);
             if step > 0 && found.length < HASHED {
                 at += step;
                 found = self.longest(at)?;
