@@ -6,6 +6,7 @@ use crate::record::compression::bit_reader::BitReader;
 use crate::record::compression::inflate::{Inflater, MAX_MATCH, Output, Whole};
 use crate::record::compression::window::Window;
 use crate::record::crc::{Checksum, Crc32};
+use crate::tuning::UNPACKS_AT_ONCE;
 
 /// The state between two chunks.
 pub(in crate::record::compression) struct Pieces {
@@ -157,6 +158,9 @@ impl Output for Window<'_> {
         codes: &Inflater,
         mut bits: BitReader<'i>,
     ) -> Option<BitReader<'i>> {
+        if !UNPACKS_AT_ONCE {
+            return None;
+        }
         self.extend(MAX_MATCH, |bytes, len| {
             let mut output = Whole { bytes, len };
             bits = output.quick_symbols(codes, bits)?;

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::record::compression::lz4_block::{self, LONG, MIN_MATCH};
 use crate::record::compression::window::Window;
+use crate::tuning::UNPACKS_AT_ONCE;
 
 /// The state between two chunks.
 pub(in crate::record::compression) struct Pieces {
@@ -85,7 +86,7 @@ impl Pieces {
         lacks_content: bool,
     ) -> Option<()> {
         loop {
-            if let Some((block, rest)) = shortcut!(self.split_block(input)) {
+            if UNPACKS_AT_ONCE && let Some((block, rest)) = self.split_block(input) {
                 // The block needs none of the earlier content, so it can have the whole window once that has been read.
                 if window.has_unread() {
                     return Some(());
