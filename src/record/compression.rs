@@ -325,7 +325,8 @@ impl<'a> RecordBatch<'a> {
     /// Writes a compressed copy of the batch to the start of `output`, and returns the size of the copy.
     ///
     /// On a computer, a [`Compression`] takes about 10 KB of stack for Snappy or LZ4, and nearly 100 KB for gzip or Zstandard. If a
-    /// thread has less, pass a `&mut` to a `GzipEncoder` or `ZstdEncoder` that is in a `static` or a `Box`.
+    /// thread has less, pass a `&mut` to a `GzipEncoder` or `ZstdEncoder` that is in a `static` or a `Box`. Without
+    /// optimization, `Box::new` builds the encoder on the stack first, so call it on a thread that has the room.
     ///
     /// # Errors
     /// - [`BatchFault::Codec`] if this batch is already compressed.

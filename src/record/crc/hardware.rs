@@ -24,7 +24,7 @@ impl Crc32 {
 
 /// Returns `true` if the vector instructions of crc-fast beat the processor's plain instruction for CRC-32C.
 fn has_fast_vectors() -> bool {
-    // With only narrower vectors, crc-fast takes up to 1.5 times as long.
+    // Without AVX-512, crc-fast takes up to 1.5 times as long as the plain instruction.
     #[cfg(target_arch = "x86_64")]
     return std::is_x86_feature_detected!("avx512vl");
     // The instructions belong to the extension for AES. Without it, as on a Raspberry Pi 4, crc-fast uses only tables.

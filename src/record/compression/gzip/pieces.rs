@@ -151,7 +151,7 @@ impl Output for Window<'_> {
         self.repeat(length, distance)
     }
 
-    // Until the ring wraps around, it is a plain buffer. So a batch that fits is decompressed as fast as by `GzipDecoder`.
+    // Until the ring wraps around, it is a plain buffer. So a batch that fits gets the fast path of `GzipDecoder`.
     #[inline(always)]
     fn quick_symbols<'i>(
         &mut self,

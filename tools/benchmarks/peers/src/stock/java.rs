@@ -51,7 +51,7 @@ fn zstd(plain: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     encoder.finish().map(drop)
 }
 
-/// Returns the first bytes of what Java writes at its default level.
+/// Returns the bytes with which Java's compressed records begin at its default level.
 fn start(compression: Compression) -> &'static [u8] {
     match compression {
         Compression::None => b"",
